@@ -42,6 +42,7 @@ libcore_a_SOURCES += \
 	src/codec/record.c src/codec/record.h \
 	src/codec/recovery_page.c src/codec/recovery_page.h \
 	src/codec/recovery_words.c src/codec/recovery_words.h \
+	src/codec/thinning_wire.c src/codec/thinning_wire.h \
 	src/codec/history_wire.c src/codec/history_wire.h \
 	src/codec/xattr_list.h \
 	src/codec/rescue_entry.c src/codec/rescue_entry.h \

@@ -60,11 +60,16 @@
 /* The device takes WIRE_DRAFT.  COMPAT(0.11.0): that release sends it only with this bit. */
 #define FEATURE_DRAFTS (1ULL << 40)
 
+/* The device obeys and passes on the notices of codec/thinning_wire.h, and answers its questions.
+ */
+#define FEATURE_THINNING (1ULL << 41)
+
 /* A PONG with this tag precedes the features, from 0.10.0 on.  Its lower half is the sender's
  * release, as major * 1000000 + minor * 1000 + patch. */
 #define FEATURES_RELEASE_TAG 0xfea70003u
 
 #define FEATURES_ANNOUNCED                                                                         \
-	(RULES_SUPPORTED | FEATURES_FROZEN | FEATURE_TEAMS | FEATURE_PATCHES | FEATURE_DRAFTS)
+	(RULES_SUPPORTED | FEATURES_FROZEN | FEATURE_TEAMS | FEATURE_PATCHES | FEATURE_DRAFTS |    \
+	 FEATURE_THINNING)
 
 #endif

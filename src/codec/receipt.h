@@ -12,7 +12,8 @@ enum receipt_flag {
 	RECEIPT_FETCHING = 2, /* it is downloading kept files or their history */
 	RECEIPT_UNPUBLISHED = 4, /* it has writes that are in no bundle yet */
 	/* 8 is reserved: relays up to 0.9.0 send it in an unsigned answer. */
-	RECEIPT_PENDING = 16 /* no answer yet, but the holder is making progress */
+	RECEIPT_PENDING = 16, /* no answer yet, but the holder is making progress */
+	RECEIPT_SHORT = 32 /* it is short of space, and may thin its history early */
 };
 
 struct receipt_head {

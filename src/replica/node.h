@@ -48,6 +48,7 @@ struct node_config {
 		*reader; /* a member that reads the store of another device, or NULL */
 	uint32_t rules; /* the tree rules that this replica supports; 0: as the first release */
 	struct node_io io; /* optional */
+	uint32_t thin_early_bytes; /* tests: the smallest version that is thinned early; or 0 */
 	uint32_t checkpoint_bytes; /* tests: the least log for a checkpoint, and its page size; or 0
 				    */
 };

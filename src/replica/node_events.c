@@ -13,6 +13,7 @@
  * event on to one or more modules.
  */
 #include "replica/node_events.h"
+#include "codec/thinning_wire.h"
 #include "replica/content/appends.h"
 #include "replica/content/early.h"
 #include "replica/content/first_versions.h"
@@ -28,6 +29,7 @@
 #include "replica/parts/fs/node_git.h"
 #include "replica/parts/fs/node_probe.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_exposure.h"
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_drafts.h"
@@ -130,6 +132,8 @@ static enum err on_history(struct node *n, struct event *ev)
 {
 	int64_t start_ms = INT64_MAX;
 
+	if (ev->peer != NODE_IMPORT_PEER && thinning_wire_matches(ev->body))
+		return node_exposure_on_message(n, ev);
 	if (ev->peer != NODE_IMPORT_PEER)
 		return node_backfill_on_message(n, ev);
 	const enum err e = node_import_history(n, ev->body, &start_ms);

@@ -12,10 +12,13 @@
 #include "replica/parts/fs/node_changes.h"
 #include "replica/parts/fs/node_git.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_exposure.h"
 #include "replica/parts/gc/node_heard.h"
 #include "replica/parts/gc/node_late.h"
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/gc/node_manifest.h"
+#include "replica/parts/gc/node_notices.h"
+#include "replica/parts/gc/node_thin_early.h"
 #include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_drafts.h"
 #include "replica/parts/keeping/node_evict.h"
@@ -43,9 +46,9 @@ const struct part *const node_parts[] = {
 	&node_rules_part, &node_people_part, &node_distrust_part, &node_loss_part,
 	/* Changes are reported first.  The clock sets the time before other parts begin a step. */
 	&node_changes_part, &node_clock_part, &node_dates_part,
-	/* Peers get roster records before the cards and bundles that depend on them. */
-	&node_net_roster_part, &node_cards_part, &node_net_part, &node_start_part,
-	&node_publish_part,
+	/* Peers get roster records and notices before the cards and bundles that depend on them. */
+	&node_net_roster_part, &node_cards_part, &node_notices_part, &node_net_part,
+	&node_start_part, &node_publish_part,
 	/* Blocks are requested once the space for them is known, and then served. */
 	&node_heard_part, &node_stores_part, &node_contact_part, &node_vouch_part,
 	&node_receipts_part, &node_cache_part, &node_evict_part, &node_thin_part, &node_pieces_part,
@@ -55,11 +58,12 @@ const struct part *const node_parts[] = {
 	&node_late_part, &node_guard_part, &node_checkpoint_part, &node_floor_raise_part,
 	&node_rescue_part, &node_awaited_part, &node_backfill_part, &node_purge_run_part,
 	/* These must see all that the step has done. */
-	&node_tidy_part, &node_collect_part, &node_rebuild_part, NULL};
+	&node_tidy_part, &node_exposure_part, &node_thin_early_part, &node_collect_part,
+	&node_rebuild_part, NULL};
 
 const struct part *const node_parts_tick_order[] = {
-	&node_pieces_part, &node_lists_part, &node_collect_part, &node_helpers_part,
-	&node_publish_part,
+	&node_pieces_part, &node_lists_part, &node_thin_early_part, &node_collect_part,
+	&node_helpers_part, &node_publish_part,
 	/* Waiting bundles are applied before anything is promised or acknowledged. */
 	&node_net_part, &node_rules_part, &node_people_part, &node_cards_part, &node_clock_part,
 	&node_guard_part, &node_evict_part, &node_keep_part, &node_tidy_part, &node_checkpoint_part,

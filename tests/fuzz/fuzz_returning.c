@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
-/* fuzz_returning.c - the messages that fetch the history, and the saved edits in the journal */
+/* fuzz_returning.c - the messages that fetch or thin the history, and the saved edits in the
+ * journal */
 #include "codec/history_wire.h"
 #include "codec/rescue_entry.h"
+#include "codec/thinning_wire.h"
 
 static void check_message(struct bytes input)
 {
@@ -13,6 +15,21 @@ static void check_message(struct bytes input)
 	assert(m.cursor.len <= HISTORY_WIRE_CURSOR_MAX && m.start_ms >= 0 && m.thinned_ms >= 0);
 	history_wire_encode(&again, &m);
 	assert(bytes_equal(wr_view(&again), input));
+	wr_fini(&again);
+}
+
+static void check_thinning(struct bytes input)
+{
+	struct thinning_wire m;
+	struct wr again = {0};
+
+	if (thinning_wire_decode(input, &m))
+		return;
+	assert(m.kind == THINNING_ANSWER || m.vector->count <= THINNING_NOTICES_MAX);
+	assert(m.present.len <= THINNING_PRESENT_MAX * sizeof(uint64_t) && m.yielded_ms >= 0);
+	thinning_wire_encode(&again, &m);
+	assert(bytes_equal(wr_view(&again), input));
+	vector_unref(m.vector);
 	wr_fini(&again);
 }
 
@@ -41,6 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	check_message((struct bytes){data, size});
+	check_thinning((struct bytes){data, size});
 	check_entry((struct bytes){data, size});
 	return 0;
 }

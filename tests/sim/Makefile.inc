@@ -32,6 +32,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/plan_hand_overs.c tests/sim/plan_hand_overs.h \
 	tests/sim/purging.c tests/sim/purging.h \
 	tests/sim/queue.c tests/sim/queue.h \
+	tests/sim/thinning.c tests/sim/thinning.h \
 	tests/sim/rebuilding.c tests/sim/rebuilding.h \
 	tests/sim/returning.c tests/sim/returning.h \
 	tests/sim/roaming.c tests/sim/roaming.h \

@@ -27,6 +27,7 @@ struct block {
 			*/
 	bool deposited; /* the helper has acknowledged it to "peerfs wait --helper", and has it */
 	uint64_t *found_for; /* for vouching.c: by asker, the nodes that had it; may be NULL */
+	bool was_yielded; /* for thinning.c: a keeper has dropped it on receipts */
 	bool live; /* for aging.c */
 };
 struct block_list {

@@ -23,6 +23,7 @@
 #include "simnet.h"
 #include "simnode.h"
 #include "theft.h"
+#include "thinning.h"
 
 #define CRASH_STEPS 12 /* a crash comes within so many steps */
 #define ASIDE_MAX 256
@@ -249,7 +250,9 @@ static void stop_or_start(struct simnode *n, const struct item *i)
 
 static void dispatch_by_range(struct simnode *n, const struct item *i)
 {
-	if (i->kind == ITEM_CLAIM)
+	if (i->kind == ITEM_JOB)
+		thinning_item(n, i);
+	else if (i->kind == ITEM_CLAIM)
 		queue_item(n, i);
 	else if (i->kind == ITEM_UNTIL)
 		dates_item(n, i);

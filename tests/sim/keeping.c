@@ -106,6 +106,15 @@ static struct cache_policy measure(const struct simnode *n)
 	return cache;
 }
 
+/* Return true if a keeper may have stopped on a disk. */
+static bool is_short(const struct cache_policy *disk)
+{
+	if (disk->disk.others.for_all.any)
+		return true;
+	return disk->keep_free &&
+	       disk->usage.available < disk->keep_free + disk->reserve + CACHE_BLOCK_BYTES;
+}
+
 bool keeping_may_be_full(const struct simnode *n)
 {
 	return n->has_kept && cache_limit(n) && n->no % 2 == 0;
@@ -133,6 +142,7 @@ void keeping_set_policy(struct simnode *n)
 	n->measures = false;
 	if (cache_limit(n))
 		ev.policy.cache = measure(n);
+	n->was_short |= is_short(&ev.policy.cache);
 	ev.policy.working_set =
 		(struct working_set_policy){INT64_C(14) * 86400000, space, 4 * space, 64 << 10};
 	ev.policy.metered = metering(n);

@@ -29,7 +29,7 @@ struct kind {
 	uint32_t batch;
 };
 static const struct kind kinds[] = {
-	{"small", {.small = true}, 25, 512},
+	{"small", {.small = true}, 23, 512},
 	{"roles", {.small = true, .roles = true}, 9, 256},
 	{"forks", {.small = true, .forks = true}, 9, 256},
 	{"unsynced", {.small = true, .unsynced = true}, 9, 256},
@@ -39,6 +39,7 @@ static const struct kind kinds[] = {
 	{"deaths", {.deaths = true}, 5, 128},
 	{"theft", {.theft = true}, 5, 128},
 	{"dates", {.dates = true}, 3, 128},
+	{"full", {.full = true}, 2, 64},
 	{"queue", {.queue = true}, 2, 128},
 	{"large", {.mixed = true}, 4, 16}};
 #define KINDS ARRAY_LEN(kinds)

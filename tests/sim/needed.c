@@ -10,7 +10,7 @@
  * 2. a file, conflict copy or file open for writing on any member, now or later, or the base of a
  *    conflict that a member has now.  A device that replays a backlog of weeks only passes through
  *    a version that had ended before it arrived there: it may show that version until the end
- *    arrives, but not open it for writing;
+ *    arrives, but not open it for writing.  Where keepers thin early, any backlog counts;
  * 3. a version that is sealed or published later;
  * 4. a version that has not ended, or is within the shortest retention time of all members;
  * 5. a version that the device wrote, within that device's own retention time, if there are no
@@ -40,6 +40,7 @@
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/view/alerts.h"
 #include "simnode.h"
+#include "thinning.h"
 #include "tree.h"
 #include "vouching.h"
 
@@ -199,7 +200,8 @@ static int64_t written_ms(const struct world *w, const struct seen *in, const st
 void needed_arrives(struct simnode *n, const struct bundle *b)
 {
 	const struct world *w = n->w;
-	const int64_t late_ms = true_ms(w) + slack_ms(w, true) - BACKLOG_MS;
+	const int64_t backlog_ms = n->config.thin_early_bytes ? 0 : BACKLOG_MS;
+	const int64_t late_ms = true_ms(w) + slack_ms(w, true) - backlog_ms;
 	struct late_arrival a = {.node = n->no, .published = w->oracle->bundles_count};
 
 	for (; late_ms > 0 && a.bundle < a.published; a.bundle++) {
@@ -931,6 +933,8 @@ static bool is_retained(const struct world *w, const struct ending *end, int64_t
 {
 	if (!w->p->collects || end->ended_ms == INT64_MAX)
 		return true;
+	if (end->replaced && w->checkpoints.len) /* thinning.c has the rules for it. */
+		return false;
 	const int64_t slack = slack_ms(w, false);
 	const int64_t age_ms = true_ms(w) - end->ended_ms + slack;
 
@@ -1144,6 +1148,8 @@ void needed_freed(struct simnode *n, const struct action *a)
 
 	vouching_check_drop(n, a);
 	simdisk_free(&n->disk, a->stored.addr, is_duplicate ? NULL : &a->stored.name);
+	if (!is_duplicate)
+		thinning_freed(n, a);
 	if (!block || is_duplicate || n->liar || (block->vanished && n->role != ROLE_HELPER))
 		return;
 	if (block->author == n->no && !block->author_freed_at)

@@ -13,6 +13,7 @@
 #include "queue.h"
 #include "replica/retention/cache.h"
 #include "theft.h"
+#include "thinning.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -84,7 +85,8 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_DISOWN] = "disown",
 					      [ITEM_RECOVER] = "recover",
 					      [ITEM_UNTIL] = "until",
-					      [ITEM_CLAIM] = "claim"};
+					      [ITEM_CLAIM] = "claim",
+					      [ITEM_JOB] = "job"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -724,6 +726,10 @@ void plan_draw(struct plan *p, const struct options *order)
 	}
 	if (o->dates) {
 		dates_draw(p);
+		return;
+	}
+	if (o->full) {
+		thinning_draw(p);
 		return;
 	}
 	if (o->queue) {

@@ -33,6 +33,7 @@ struct options {
 	bool deaths; /* devices die for good: deaths.h */
 	bool theft; /* an admin's device is stolen from a folder with an owner key: theft.h */
 	bool dates; /* the access of members ends on dates: dates.h */
+	bool full; /* a job's checkpoints fill the keepers' disks: thinning.h */
 	bool queue; /* writers take jobs under claims: queue.h */
 	bool hands_over; /* daemons restart while files stay open */
 };
@@ -119,6 +120,8 @@ enum item_kind {
 	ITEM_UNTIL, /* an admin sets or removes a date, which is half of len ahead */
 	/* worlds with a queue */
 	ITEM_CLAIM, /* peerfs claim --timeout len -- PROGRAM */
+	/* worlds with full keepers */
+	ITEM_JOB, /* the deed of thinning.c with the number len */
 	ITEM_KINDS
 };
 struct item {

@@ -117,13 +117,14 @@ static void tell_again(const struct order *r, uint64_t seed)
 		printf(" --nodes %u", r->o.nodes);
 	if (r->o.steps)
 		printf(" --steps %u", r->o.steps);
-	printf("%s%s%s%s%s%s%s%s%s%s%s%s%s --verbose\n", r->o.deaths ? " --deaths" : "",
+	printf("%s%s%s%s%s%s%s%s%s%s%s%s%s%s --verbose\n", r->o.deaths ? " --deaths" : "",
 	       r->o.dates ? " --dates" : "", r->o.queue ? " --queue" : "",
-	       r->o.theft ? " --theft" : "", r->o.small ? " --small" : "",
-	       r->o.mixed ? " --mixed" : "", r->o.roles ? " --roles" : "",
-	       r->o.forks ? " --forks" : "", r->o.unsynced ? " --unsynced" : "",
-	       r->o.collects ? " --collect" : "", r->o.helper ? " --helper" : "",
-	       r->o.checkpoints ? " --checkpoints" : "", r->o.hands_over ? " --hand-over" : "");
+	       r->o.full ? " --full" : "", r->o.theft ? " --theft" : "",
+	       r->o.small ? " --small" : "", r->o.mixed ? " --mixed" : "",
+	       r->o.roles ? " --roles" : "", r->o.forks ? " --forks" : "",
+	       r->o.unsynced ? " --unsynced" : "", r->o.collects ? " --collect" : "",
+	       r->o.helper ? " --helper" : "", r->o.checkpoints ? " --checkpoints" : "",
+	       r->o.hands_over ? " --hand-over" : "");
 }
 
 static void shrink_seed(const struct order *r, uint64_t seed)

@@ -24,6 +24,7 @@ varied --runs $((seeds / 50)) --twice || exit 1
 "$sim" --seed 1 --runs $((seeds / 5)) --deaths || exit 1
 "$sim" --seed 1 --runs $((seeds / 25)) --dates || exit 1
 "$sim" --seed 1 --runs $((seeds / 10)) --queue || exit 1
+"$sim" --seed 1 --runs $((seeds / 20)) --full || exit 1
 "$sim" --seed 101 --runs $((seeds / 10)) --theft || exit 1
 "$sim" --seed 247 --runs 1 --theft || exit 1 # members adopt the checkpoint of a void admin
 if [ -n "$PEERFS_FULL" ]; then

@@ -16,6 +16,7 @@
  * (checkpointing.h).  With --hand-over, daemons restart while files stay open, also in a script
  * (plan_hand_overs.h).  With --deaths, devices die for good (deaths.h).  With --dates, the access
  * of members ends (dates.h).  With --queue, writers take jobs under claims (queue.h).
+ * With --full, checkpoints fill the keepers' disks (thinning.h).
  */
 #include "long.h"
 #include "runs.h"
@@ -25,6 +26,7 @@
 #include <sys/resource.h>
 
 #define COVERING_RUNS 100 /* so many worlds with checkpoints must exercise everything */
+#define THINNING_RUNS 20 /* the same for worlds with full keepers */
 
 static int usage(const char *name)
 {
@@ -33,39 +35,27 @@ static int usage(const char *name)
 		"          [--small] [--twice] [--here] [--unsynced] [--roles] [--forks]\n"
 		"          [--mixed] [--collect] [--helper] [--checkpoints] [--hand-over]\n"
 		"          [--deaths] [--theft] [--dates] [--queue] [--script FILE [--vary]]\n"
-		"          [--shrink] [--verbose]\n"
+		"          [--full] [--shrink] [--verbose]\n"
 		"       %s --long FILE [--jobs N] [--seed N] [--runs N] [--seconds N]\n",
 		name, name);
 	return 2;
 }
 
-static const struct option options[] = {{"seed", required_argument, NULL, 's'},
-					{"runs", required_argument, NULL, 'r'},
-					{"nodes", required_argument, NULL, 'n'},
-					{"steps", required_argument, NULL, 't'},
-					{"seconds", required_argument, NULL, 'S'},
-					{"twice", no_argument, NULL, '2'},
-					{"here", no_argument, NULL, 'h'},
-					{"unsynced", no_argument, NULL, 'u'},
-					{"roles", no_argument, NULL, 'R'},
-					{"small", no_argument, NULL, 'm'},
-					{"forks", no_argument, NULL, 'f'},
-					{"script", required_argument, NULL, 'c'},
-					{"vary", no_argument, NULL, 'V'},
-					{"mixed", no_argument, NULL, 'M'},
-					{"long", required_argument, NULL, 'l'},
-					{"jobs", required_argument, NULL, 'j'},
-					{"shrink", no_argument, NULL, 'k'},
-					{"verbose", no_argument, NULL, 'v'},
-					{"collect", no_argument, NULL, 'g'},
-					{"helper", no_argument, NULL, 'H'},
-					{"checkpoints", no_argument, NULL, 'C'},
-					{"hand-over", no_argument, NULL, 'O'},
-					{"deaths", no_argument, NULL, 'D'},
-					{"theft", no_argument, NULL, 'T'},
-					{"dates", no_argument, NULL, 'U'},
-					{"queue", no_argument, NULL, 'Q'},
-					{NULL, 0, NULL, 0}};
+static const struct option options[] = {
+	{"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
+	{"nodes", required_argument, NULL, 'n'},   {"steps", required_argument, NULL, 't'},
+	{"seconds", required_argument, NULL, 'S'}, {"twice", no_argument, NULL, '2'},
+	{"here", no_argument, NULL, 'h'},          {"unsynced", no_argument, NULL, 'u'},
+	{"roles", no_argument, NULL, 'R'},         {"small", no_argument, NULL, 'm'},
+	{"forks", no_argument, NULL, 'f'},         {"script", required_argument, NULL, 'c'},
+	{"vary", no_argument, NULL, 'V'},          {"mixed", no_argument, NULL, 'M'},
+	{"long", required_argument, NULL, 'l'},    {"jobs", required_argument, NULL, 'j'},
+	{"shrink", no_argument, NULL, 'k'},        {"verbose", no_argument, NULL, 'v'},
+	{"collect", no_argument, NULL, 'g'},       {"helper", no_argument, NULL, 'H'},
+	{"checkpoints", no_argument, NULL, 'C'},   {"hand-over", no_argument, NULL, 'O'},
+	{"deaths", no_argument, NULL, 'D'},        {"theft", no_argument, NULL, 'T'},
+	{"dates", no_argument, NULL, 'U'},         {"queue", no_argument, NULL, 'Q'},
+	{"full", no_argument, NULL, 'F'},          {NULL, 0, NULL, 0}};
 
 static bool parse(int argc, char **argv, struct order *p, struct long_order *l)
 {
@@ -75,7 +65,8 @@ static bool parse(int argc, char **argv, struct order *p, struct long_order *l)
 		['M'] = &p->o.mixed,    ['k'] = &p->shrink,       ['v'] = &p->o.verbose,
 		['g'] = &p->o.collects, ['H'] = &p->o.helper,     ['C'] = &p->o.checkpoints,
 		['V'] = &p->varies,     ['O'] = &p->o.hands_over, ['D'] = &p->o.deaths,
-		['T'] = &p->o.theft,    ['U'] = &p->o.dates,      ['Q'] = &p->o.queue};
+		['T'] = &p->o.theft,    ['U'] = &p->o.dates,      ['Q'] = &p->o.queue,
+		['F'] = &p->o.full};
 	int c;
 
 	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -132,29 +123,38 @@ static void tell_rate(const struct shared *s, int whose)
 /* Print what the worlds have done with checkpoints.  Returns false if something never happened. */
 static bool tell_counts(const struct shared *s)
 {
-	static const char *const names[WORLD_COUNTS] = {[COUNT_MADE] = "checkpoints made",
-							[COUNT_FORGED] = "forged",
-							[COUNT_ADOPTED] = "adopted",
-							[COUNT_LOADED] = "loaded",
-							[COUNT_FLOORS] = "floors",
-							[COUNT_TRUNCATED] = "truncations verified",
-							[COUNT_RESCUES] = "rescues",
-							[COUNT_PURGES] = "purges verified",
-							[COUNT_FOLDED] = "folded vectors",
-							[COUNT_REUSED] = "chunks reused",
-							[COUNT_SPLIT] = "split",
-							[COUNT_REPEATED] = "repeated",
-							[COUNT_EARLY] = "early ingestions",
-							[COUNT_PATCHED] = "patches",
-							[COUNT_UNPATCHED] = "failed patches"};
+	static const char *const names[COUNT_THINNED] = {[COUNT_MADE] = "checkpoints made",
+							 [COUNT_FORGED] = "forged",
+							 [COUNT_ADOPTED] = "adopted",
+							 [COUNT_LOADED] = "loaded",
+							 [COUNT_FLOORS] = "floors",
+							 [COUNT_TRUNCATED] = "truncations verified",
+							 [COUNT_RESCUES] = "rescues",
+							 [COUNT_PURGES] = "purges verified",
+							 [COUNT_FOLDED] = "folded vectors",
+							 [COUNT_REUSED] = "chunks reused",
+							 [COUNT_SPLIT] = "split",
+							 [COUNT_REPEATED] = "repeated",
+							 [COUNT_EARLY] = "early ingestions",
+							 [COUNT_PATCHED] = "patches",
+							 [COUNT_UNPATCHED] = "failed patches"};
 	bool has_all = true;
 
-	for (unsigned k = 0; k < WORLD_COUNTS; k++) {
+	for (unsigned k = 0; k < COUNT_THINNED; k++) {
 		printf("%llu %s%s", (unsigned long long)s->counts[k], names[k],
-		       k + 1 < WORLD_COUNTS ? ", " : "\n");
+		       k + 1 < COUNT_THINNED ? ", " : "\n");
 		has_all &= s->counts[k] > 0;
 	}
 	return has_all;
+}
+
+/* Print what full keepers have given up.  Returns false if one of the two ways never happened. */
+static bool tell_thinning(const struct shared *s)
+{
+	printf("%llu blocks thinned early, %llu left to another keeper\n",
+	       (unsigned long long)s->counts[COUNT_THINNED],
+	       (unsigned long long)s->counts[COUNT_YIELDED]);
+	return s->counts[COUNT_THINNED] > 0 && s->counts[COUNT_YIELDED] > 0;
 }
 
 int main(int argc, char **argv)
@@ -194,5 +194,7 @@ int main(int argc, char **argv)
 		       (unsigned long long)s->counts[COUNT_EARLY],
 		       (unsigned long long)s->counts[COUNT_PATCHED],
 		       (unsigned long long)s->counts[COUNT_UNPATCHED]);
+	if (r.o.full && !tell_thinning(s) && r.runs >= THINNING_RUNS)
+		return 1;
 	return s->bad ? 1 : 0;
 }

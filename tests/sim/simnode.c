@@ -39,6 +39,7 @@
 #include "simpatch.h"
 #include "simpool.h"
 #include "theft.h"
+#include "thinning.h"
 #include "timing.h"
 #include "tree.h"
 #include <stdlib.h>
@@ -377,6 +378,8 @@ enum err simnode_step(struct simnode *n, struct event *ev)
 	bool dying = n->dying;
 
 	assert(n->node);
+	if (!thinning_admits(n, ev))
+		return ERR_OK;
 	if (no_room(n, ev)) {
 		node_drop_event(ev);
 		return ERR_NOSPC;

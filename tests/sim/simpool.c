@@ -14,6 +14,7 @@
 #include "oracle_impl.h"
 #include "replica/parts/query/node_query.h"
 #include "simnode.h"
+#include "thinning.h"
 #include <stdlib.h>
 
 #define MISSING_MAX 32
@@ -363,6 +364,7 @@ static void finish(struct job *j)
 	} else if (!j->result && !n->dying) {
 		oracle_sealed(n, wr_view(&j->manifest));
 		deaths_sealed(n, wr_view(&j->manifest));
+		thinning_sealed(n, wr_view(&j->manifest));
 		needed_sealed(n, wr_view(&j->manifest));
 	}
 	job_fini(j);

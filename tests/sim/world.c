@@ -33,6 +33,7 @@
 #include "simnode.h"
 #include "simpool.h"
 #include "theft.h"
+#include "thinning.h"
 #include "timing.h"
 #include "users.h"
 #include <stdarg.h>
@@ -464,6 +465,7 @@ static void node_setup(struct world *w, uint32_t k)
 	n->config.keep_ms = p->keep_ms ? p->keep_ms : TIMING_KEEP_MS;
 	n->config.rules = p->rules;
 	n->config.checkpoint_bytes = w->p->checkpoint_bytes;
+	n->config.thin_early_bytes = thinning_is_planned(w->p) ? THINNING_MIN_BYTES : 0;
 	const bool warns = p->brake > DECIDING_WARNS;
 	const uint32_t limit = warns ? p->brake - DECIDING_WARNS : p->brake;
 	if (limit)
@@ -547,6 +549,7 @@ static void end(struct world *w)
 	wr_fini(&w->dates);
 	wr_fini(&w->saves);
 	wr_fini(&w->replaced);
+	wr_fini(&w->checkpoints);
 	oracle_fini(w);
 	blocks_fini(w);
 	needed_fini(w);
@@ -876,6 +879,8 @@ static void heal_and_judge(struct world *w)
 	liveness(w);
 	judge(w);
 	read_everything(w);
+	if (thinning_is_planned(p)) /* The other worlds check expiry. */
+		return;
 	silence(w);
 	judge(w);
 	if (!w->failed && !plan_lies(w->p)) {

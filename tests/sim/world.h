@@ -105,6 +105,7 @@ struct simnode {
 	bool knows_theft; /* it has seen the stolen device of theft.c as a former member */
 	uint64_t ended_members; /* of dates.c: the set whose dates had passed at its last step */
 	bool has_kept; /* it was made a keeper at some time */
+	bool was_short; /* of disk space, at some time */
 	bool has_forced; /* an eviction */
 	uint64_t collected; /* blocks that a helper had collected before the running step */
 	uint64_t promise; /* of a helper: the tag of the last one that needed.c has seen */
@@ -221,6 +222,9 @@ enum world_count {
 	COUNT_REPEATED, /* chunks that only equal bytes have given their length */
 	COUNT_PATCHED, /* blocks that were rebuilt from a patch */
 	COUNT_UNPATCHED, /* patches that have failed */
+	/* Only in worlds with full keepers: */
+	COUNT_THINNED, /* blocks that were thinned early */
+	COUNT_YIELDED, /* blocks that a keeper has dropped on receipts */
 	WORLD_COUNTS
 };
 
@@ -257,6 +261,7 @@ struct world {
 	struct wr dates; /* of dates.c */
 	uint64_t jobs_done; /* of queue.c */
 	struct wr saves; /* of deaths.c */
+	struct wr checkpoints; /* of thinning.c */
 	struct wr replaced; /* of last_days.c */
 	struct wr purged; /* struct inode_id */
 	struct wr scratch; /* what is read, to be compared */

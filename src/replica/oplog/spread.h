@@ -113,6 +113,7 @@ struct peer {
 	struct peer_cards cards;
 	struct peer_keep keep;
 	struct peer_store store;
+	uint32_t notices_told; /* the serial of the notices that it was sent: node_notices.c */
 	bool knows_heard; /* it was sent the times of node_heard.c */
 	struct peer_checkpoint checkpoint;
 	uint64_t cursor; /* the next arrival to look at for it */

@@ -5,6 +5,8 @@ libcore_a_SOURCES += \
 	src/replica/retention/cache_share.c src/replica/retention/cache_share.h \
 	src/replica/retention/supplier.c src/replica/retention/supplier.h \
 	src/replica/retention/cache.c src/replica/retention/cache.h \
+	src/replica/retention/early_thinning.c src/replica/retention/early_thinning.h \
+	src/replica/retention/history_costs.c src/replica/retention/history_costs.h \
 	src/replica/retention/collect.c src/replica/retention/collect.h \
 	src/replica/retention/copy_grade.h \
 	src/replica/retention/deferred.c src/replica/retention/deferred.h \

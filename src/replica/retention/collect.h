@@ -21,6 +21,9 @@
 #define COLLECT_STEP_ROWS 512 /* read or deleted in one step */
 
 struct anticipated;
+struct early_candidate;
+struct early_survey;
+struct history_costs_top;
 struct collect_config {
 	struct kv *kv;
 	struct content *content;
@@ -42,6 +45,13 @@ struct collect_config {
 	bool is_purging; /* the history lacks purged versions whose blocks may still be stored */
 	bool may_edit_purged; /* a member has not acknowledged the end of such a version */
 	uint64_t reclaim_bytes; /* drop superseded versions, too, until so much is freed */
+	/* Optional, and not with reclaim_bytes: this gets what could be thinned early.
+	 * judge_early() returns false for a version that must stay, and otherwise fills in *ret,
+	 * except its bytes. */
+	struct early_survey *early;
+	bool (*judge_early)(void *arg, const struct history_version *version,
+			    const struct inode_row *removed, const struct lifetime *lifetime,
+			    struct early_candidate *ret);
 	void *arg;
 	/* Return one of the classes of current files, for a file that has a name. */
 	enum collect_class (*current)(void *arg, struct inode_id file);
@@ -80,6 +90,7 @@ struct collect_result {
 	bool has_fallbacks; /* a version is spared as the last readable one of its file */
 	bool lacked_receipts; /* history stays that would have gone if others had verified it */
 	bool has_held; /* a hold keeps an expired version, stored here or not */
+	bool has_yielded; /* a version that this keeper has ended was dropped on receipts */
 	uint64_t own_history_bytes; /* stored only for versions that this keeper has ended */
 	uint64_t releasable_size; /* of the expired versions that only holds keep, here or not */
 	uint64_t recent_held_size; /* of the stored versions that a hold will keep once they expire
@@ -99,6 +110,8 @@ enum err collect_work(struct collect *c, struct step *s) MUST_USE;
 bool collect_has_work(const struct collect *c);
 bool collect_has_ended(const struct collect *c);
 const struct collect_result *collect_result(const struct collect *c);
+/* Return the files whose history takes the most space.  It is complete once the round has ended. */
+const struct history_costs_top *collect_costliest(const struct collect *c);
 /* Return the bundles that must become stable for COLLECT_UNSTABLE to go.  It may be NULL. */
 const struct vector *collect_awaited(const struct collect *c);
 

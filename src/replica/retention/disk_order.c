@@ -87,10 +87,14 @@ struct disk_order disk_order_decide(const struct disk_need *own, const struct di
 	if (others->lacks && others->lacks < own->claim.lacks)
 		order.leaves = others->room;
 	order.goes_first = others->for_all.any > 0 && own->claim.lacks < others->lacks;
+	order.wanted = own->deficit;
 	if (caches_suffice(&disk, own->available))
 		return order;
 	if (history_helps(own, &disk))
-		order.wanted = disk.for_all.any;
+		order.wanted = MAX(order.wanted, disk.for_all.any);
+	if (own->may_thin)
+		order.thins =
+			disk.for_all.supplied - MIN(disk.for_all.supplied, own->freeing); /* I1 */
 	if (!own->claim.held) /* There is nothing to warn about. */
 		return order;
 	const enum disk_yield for_folder = yield_for(disk.for_all, disk.held);

@@ -10,15 +10,18 @@
  * 2. Caches shrink, if that completes a waiting folder.  Nothing else yields then.  The target is
  *    an amount of free space, so an outdated claim is not served twice.
  * 3. A keeper drops the history that it has ended itself, on receipts, if that covers a tenth of a
- *    waiting folder's shortfall, or fetches a file of its own folder.
- * 4. A keeper's expired holds go, after a warning, if that completes a waiting folder or fetches a
+ *    waiting folder's shortfall, or fetches a file of its own folder.  It also does so whenever a
+ *    write or keep_free needs the space.
+ * 4. A keeper thins its history early, if that completes a waiting folder (early_thinning.h).
+ * 5. A keeper's expired holds go, after a warning, if that completes a waiting folder or fetches a
  *    file of the hold's own folder.
- * 5. Freed space goes first to the stopped folder that lacks least.
+ * 6. Freed space goes first to the stopped folder that lacks least.
  *
- * I1  Nothing yields unless a folder waits.  Caches and holds yield only while an author of its
- *     missing files is reachable.
- * I2  Unexpired history that another device has ended never yields.  A keeper cannot tell deleted
- *     films from the work of ransomware, and whoever destroys files can also fill the disk.
+ * I1  No version is lost unless a folder waits, and an author of its missing files is reachable.
+ *     The same holds for the shrinking of caches.
+ * I2  Unexpired history that another device has ended yields only if thinning would delete it
+ * within a week.  A keeper cannot tell deleted films from the work of ransomware, and whoever
+ * destroys files can also fill the disk.
  *
  * This module only calculates.
  */
@@ -38,12 +41,16 @@ struct disk_need { /* of the folder that decides */
 	struct disk_shortfall for_file; /* to get its smallest missing file */
 	uint64_t available; /* on the disk */
 	uint64_t evictable; /* its cache, even if claim.cached does not promise that */
+	uint64_t freeing; /* its space that is on its way back to the file system */
+	bool may_thin; /* it is kept here, and not in a bucket */
+	uint64_t deficit; /* by which a keeper's disk is below keep_free and the waiting writes */
 	uint64_t history; /* that this keeper has ended itself */
 };
 
 struct disk_order {
 	uint64_t free_goal; /* its cache shrinks until so much of the disk is free; or 0 */
 	uint64_t wanted; /* the bytes of its own history that the folder tries to drop; or 0 */
+	uint64_t thins; /* the bytes that thinning early must free to be of use; or 0 */
 	enum disk_yield yield;
 	uint64_t leaves; /* free bytes that it leaves to a folder that goes first */
 	bool goes_first; /* before all waiting folders: see cache_start_over() */

@@ -99,6 +99,23 @@ enum collect_class lifetime_of_version(const struct lifetime *l,
 enum collect_class lifetime_of_removed(const struct lifetime *l, const struct inode_row *file,
 				       struct history_version *ret_removal);
 
+/* The records from the first sight of a version to its end.  A device that has some of them, but
+ * not all, may build on the version. */
+struct lifetime_span {
+	bool is_stable; /* no member can build on it any more */
+	bool has_one_writer; /* all are in one log, under one writer id; if not, the rest is zeros
+			      */
+	uint64_t writer;
+	struct where first, last; /* bundles */
+};
+
+/*
+ * Return true if only its age and, perhaps, missing acknowledgements keep a version.  removed is
+ * its file if that is judged by lifetime_of_removed(), and otherwise NULL.
+ */
+bool lifetime_may_thin(const struct lifetime *l, const struct history_version *version,
+		       const struct inode_row *removed, struct lifetime_span *ret);
+
 /* Return true if this device is to keep a version that is no longer current, even if it needs the
  * space.  In a folder without keepers, that is the author's job. */
 bool lifetime_is_kept_here(const struct lifetime *l, struct inode_id file,

@@ -53,6 +53,7 @@ struct reachable {
 	struct cursor cursors[SOURCES];
 	struct slot *slots;
 	uint32_t count, capacity;
+	uint64_t marked_bytes;
 	uint32_t *starts; /* for each bucket_of(), its first slot; then the count */
 	uint8_t *batched; /* a bit for each slot */
 	uint32_t next_batched; /* the slots before it are not batched */
@@ -280,6 +281,8 @@ static enum err mark_slot(struct reachable *r, struct slot *slot, const struct m
 
 	if (joined == slot->mark)
 		return ERR_OK;
+	if (!slot->mark)
+		r->marked_bytes += slot->stored;
 	slot->mark = joined & 0x3ffu;
 	if (slot->is_node && is_leaf && mark.is_batched) {
 		assert(!r->next_batched);
@@ -431,6 +434,11 @@ bool reachable_lists_root(const struct reachable *r, struct bytes manifest)
 		if (root.at[k].kind != ENTRY_HOLE && find(r, &root.at[k].name))
 			return true;
 	return false;
+}
+
+uint64_t reachable_marked_bytes(const struct reachable *r)
+{
+	return r->marked_bytes;
 }
 
 uint32_t reachable_count(const struct reachable *r)

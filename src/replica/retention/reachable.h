@@ -56,6 +56,8 @@ enum err reachable_next_batched(struct reachable *r) MUST_USE;
 bool reachable_has(const struct reachable *r, const struct hash *name);
 /* Return true if the root of a manifest refers to a listed block or node. */
 bool reachable_lists_root(const struct reachable *r, struct bytes manifest);
+/* Return the stored bytes of the blocks that have a mark. */
+uint64_t reachable_marked_bytes(const struct reachable *r);
 /* Return the number of listed blocks.  The following functions take a position below it. */
 uint32_t reachable_count(const struct reachable *r);
 struct reach reachable_mark_at(const struct reachable *r, uint32_t position);

@@ -127,6 +127,8 @@ void receipts_credit(struct receipts_batch *batch, const struct receipt *answer)
 	/* The holder may have stopped keeping, and the roster here does not say so yet. */
 	if (must_keep && !(answer->flags & RECEIPT_KEEPS))
 		return;
+	if (batch->terms.needs_room && (answer->flags & RECEIPT_SHORT))
+		return;
 	if (answer->flags & RECEIPT_UNPUBLISHED)
 		batch->holder_has_unpublished = true;
 	for (uint32_t k = 0; k < batch->request.count; k++) {

@@ -20,6 +20,7 @@ struct receipts_terms {
 	uint32_t needed; /* for each block; at least 1 */
 	bool gives_up; /* this device means to drop the blocks, so it gives no receipts for them */
 	bool is_history; /* the blocks belong only to earlier versions */
+	bool needs_room; /* a holder that is short of space does not count */
 	bool counts_self; /* this device reads its own copy first */
 	bool trusts_all; /* nothing relies on the answer, so a distrusted member is asked too */
 	struct device_id without; /* a device that is not asked, or zeros */

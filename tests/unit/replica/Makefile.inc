@@ -108,6 +108,8 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_holds \
 	tests/unit/replica/retention/test_cache \
 	tests/unit/replica/retention/test_disk_order \
+	tests/unit/replica/retention/test_early_thinning \
+	tests/unit/replica/retention/test_full_history \
 	tests/unit/replica/retention/test_full_keeper \
 	tests/unit/replica/retention/test_default_limit \
 	tests/unit/replica/retention/test_helper_cache \

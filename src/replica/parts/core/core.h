@@ -88,6 +88,9 @@ struct node {
 	struct node_start *start;
 	struct node_publish *publish;
 	struct node_guard *guard;
+	struct node_notices *notices;
+	struct node_exposure *exposure;
+	struct node_thin_early *thin_early;
 	struct node_collect *collect;
 	struct node_tidy *tidy;
 	struct node_lists *lists;

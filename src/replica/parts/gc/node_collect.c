@@ -17,6 +17,7 @@
  *
  * While the disk is full, a background round also measures what this keeper lacks and what holds
  * keep.  If node_full.c then finds that history must yield, another round follows and drops it.
+ * node_thin_early.c adds its surveys to background rounds, and asks for further ones.
  *
  * I1  a job runs only on a trusted tree, and under the roster that it began with
  * I2  a job takes only applied bundles for stable
@@ -35,6 +36,7 @@
 #include "replica/parts/gc/node_full.h"
 #include "replica/parts/gc/node_heard.h"
 #include "replica/parts/gc/node_manifest.h"
+#include "replica/parts/gc/node_thin_early.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/parts/time/node_thin.h"
 #include "replica/retention/anticipated.h"
@@ -75,6 +77,7 @@ struct job {
 	uint64_t steps; /* of the round */
 	uint64_t abandoned; /* count_abandoned(), when it began */
 	struct collect_result result; /* of its last round, with the totals of all */
+	struct history_costs_top costliest; /* likewise */
 	const struct vector *awaited;
 	const struct vector *later_stable; /* reported while it ran, or NULL; owned */
 	struct missing *wants;
@@ -110,6 +113,7 @@ struct node_collect {
 	struct anticipated anticipated;
 	int64_t given_up_ms; /* a request gave up the versions that ended before this time */
 	struct outcome answer, state;
+	struct history_costs_top costliest; /* of the state */
 	struct collect_range range; /* all zeros: not known */
 	const struct vector *stable; /* by which the state was measured */
 	uint64_t rounds, productive_rounds, freed_bytes;
@@ -528,6 +532,14 @@ static bool must_yield(const struct node_collect *c)
 	return c->job.kind == JOB_BACKGROUND && is_fetching(&c->job) && has_waiting_job(c);
 }
 
+/* Return when the next background round is due.  Current files wait for one that thins early, so it
+ * has its own rest. */
+static uint64_t round_due(const struct node *n)
+{
+	return MIN(MAX(n->collect->due_usec, n->collect->rested_usec),
+		   node_thin_early_round_due(n));
+}
+
 uint64_t node_collect_deadline(const struct node *n)
 {
 	const struct node_collect *c = n->collect;
@@ -538,7 +550,7 @@ uint64_t node_collect_deadline(const struct node *n)
 		return is_fetching(&c->job) && !must_yield(c) ? UINT64_MAX : 0;
 	if (has_waiting_job(c))
 		return 0;
-	return MAX(c->due_usec, c->rested_usec);
+	return round_due(n);
 }
 
 /* ---- jobs ---- */
@@ -625,6 +637,8 @@ static enum err begin_round(struct node *n)
 	job->wants_count = job->wants_settled = job->wants_lost = 0;
 	job->round_usec = n->step.now;
 	job->steps = 0;
+	if (job->kind == JOB_BACKGROUND && !job->request.reclaim_bytes && !job->release)
+		node_thin_early_prepare(n, &job->config);
 	job->round = collect_new(&job->config);
 	return job->round ? ERR_OK : fail(ERR_NOMEM);
 }
@@ -740,8 +754,10 @@ static void choose_job(struct node *n)
 		job->kind = JOB_BACKGROUND;
 		job->release = c->release;
 		c->release = RELEASE_NONE;
-	} else if (c->reclaim_bytes || MAX(c->due_usec, c->rested_usec) <= n->step.now) {
+	} else if (c->reclaim_bytes || round_due(n) <= n->step.now) {
 		job->kind = JOB_BACKGROUND;
+		if (!c->reclaim_bytes)
+			node_thin_early_take_round(n);
 		job->request.reclaim_bytes = c->reclaims_later ? UINT64_MAX : c->reclaim_bytes;
 		c->reclaim_bytes = 0;
 		c->reclaims_later = false;
@@ -792,6 +808,11 @@ static void plan_yield(struct node *n, const struct job *job)
 {
 	const struct full_plan plan = node_full_review(n, &job->result);
 
+	node_thin_early_review(
+		n, &(struct thin_early_round){.has_surveyed = job->config.early != NULL,
+					      .needed = node_full_order(n, &job->result).thins,
+					      .rest_usec = REST_FACTOR * job->spent_usec,
+					      .cutoff_ms = node_collect_cutoff_ms(n)});
 	if (plan.wait_ms)
 		schedule(n, MAX((uint64_t)MIN(plan.wait_ms, DAY_MS) * 1000, DELAY_MIN_USEC));
 	if (job->release) /* These rounds do not rest, so they must not cause each other. */
@@ -823,6 +844,7 @@ static void end_job(struct node *n, bool complete)
 			MIN(job->config.lifetime.cutoff_ms, job->config.lifetime.now_ms + 1);
 	if (complete && measures_state(job)) {
 		set_outcome(&c->state, job, n->step.wall_ms);
+		c->costliest = job->costliest;
 		vector_unref(c->stable);
 		c->stable = vector_ref(job->config.lifetime.stable);
 	}
@@ -834,8 +856,6 @@ static void end_job(struct node *n, bool complete)
 		c->productive_rounds += job->result.freed_blocks || job->result.expired_versions;
 		c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
 	}
-	if (job->config.yields_own_history && job->request.reclaim_bytes && !job->request.dry_run)
-		node_full_note_yield(n);
 	if (complete && kind == JOB_BACKGROUND)
 		plan_yield(n, job);
 	if (job->result.bytes[COLLECT_BASE] && job->result.expired_versions &&
@@ -864,6 +884,7 @@ static void take_result(struct node *n)
 	const struct collect_result before = job->result;
 
 	job->result = *collect_result(job->round);
+	job->costliest = *collect_costliest(job->round);
 	n->collect->freed_bytes += job->result.freed_bytes;
 	job->config.reclaim_bytes -= MIN(job->config.reclaim_bytes, job->result.freed_bytes);
 	job->result.freed_bytes += before.freed_bytes;
@@ -946,7 +967,12 @@ static enum err work(struct node *n)
 	if (e || !job->round)
 		return e;
 	job->steps += collect_has_work(job->round);
+	const uint64_t freed_before = collect_result(job->round)->freed_bytes;
+
 	e = collect_work(job->round, &n->step);
+	if (collect_result(job->round)->has_yielded &&
+	    collect_result(job->round)->freed_bytes > freed_before)
+		node_full_note_yield(n);
 	return e || !collect_has_ended(job->round) ? e : end_round(n);
 }
 
@@ -1017,14 +1043,6 @@ static bool awaits_contents(const struct collect_result *result)
 	return result->has_fallbacks || result->has_held || result->lack.all;
 }
 
-/* Return true if a keeper on this disk has stopped. */
-static bool disk_is_full(const struct node *n)
-{
-	const struct cache *limits = n->up->limits(n);
-
-	return cache_keeper_has_stopped(limits) || limits->policy.disk.others.for_all.any > 0;
-}
-
 /* Measure soon what a full disk lacks and what could yield, and again after each change of that. */
 static void schedule_if_full(struct node *n, const struct event *ev)
 {
@@ -1032,13 +1050,16 @@ static void schedule_if_full(struct node *n, const struct event *ev)
 	const bool was_full = c->is_full;
 	const struct disk_order before = c->order;
 
-	c->is_full = disk_is_full(n);
+	c->is_full = node_full_is_short(n);
 	c->order = c->is_full ? node_collect_order(n) : (struct disk_order){0};
 	const bool has_new_order =
 		c->order.yield != before.yield || (c->order.wanted > 0) != (before.wanted > 0);
 	const bool has_news = c->is_full && (ev->kind == EV_UP || c->touched);
 
-	if (c->is_full != was_full || has_new_order || has_news)
+	/* Thinning early can end the stop before anybody is alarmed. */
+	if ((c->is_full && !was_full) || (has_news && node_thin_early_has_prospects(n)))
+		schedule(n, DELAY_MIN_USEC);
+	else if (c->is_full != was_full || has_new_order || has_news)
 		schedule(n, MIN(delay_usec(n), START_USEC));
 }
 
@@ -1133,6 +1154,11 @@ void node_collect_answer(const struct node *n, struct collect_report *ret)
 void node_collect_report(const struct node *n, struct collect_report *ret)
 {
 	fill_report(n->collect, &n->collect->state, ret);
+}
+
+const struct history_costs_top *node_collect_costliest(const struct node *n)
+{
+	return &n->collect->costliest;
 }
 
 bool node_collect_range(const struct node *n, struct collect_range *ret)

@@ -30,6 +30,9 @@ void node_collect_answer(const struct node *n, struct collect_report *ret);
 /* Get the state of the store by the configured retention, as of the last round that measured it. */
 void node_collect_report(const struct node *n, struct collect_report *ret);
 
+/* Return the files whose history takes the most space, as of that round. */
+const struct history_costs_top *node_collect_costliest(const struct node *n);
+
 struct collect_range { /* of the history that a round has left */
 	int64_t start_ms; /* nothing in it ended before this time */
 	int64_t keep_ms; /* the retention time, or 0 if something has outlasted it */

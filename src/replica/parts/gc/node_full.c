@@ -24,6 +24,13 @@ static uint64_t shortfall(const struct cache *limits, uint64_t bytes)
 	return bytes ? cache_shortfall(limits, bytes) : 0;
 }
 
+bool node_full_is_short(const struct node *n)
+{
+	const struct cache *limits = n->up->limits(n);
+
+	return cache_keeper_has_stopped(limits) || limits->policy.disk.others.for_all.any > 0;
+}
+
 struct disk_need node_full_need(const struct node *n, const struct collect_result *last)
 {
 	const struct cache *limits = n->up->limits(n);
@@ -42,6 +49,10 @@ struct disk_need node_full_need(const struct node *n, const struct collect_resul
 		return (struct disk_need){0};
 	if (!limits->is_keeper) /* Its members get no warning, so only its cache yields. */
 		return need;
+	need.may_thin = true;
+	need.freeing = usage->freeing;
+	if (limits->policy.keep_free > usage->available + usage->freeing)
+		need.deficit = limits->policy.keep_free - usage->available - usage->freeing;
 	need.claim.held = MIN(last->releasable_size, stored);
 	if (!lack->all)
 		return need;

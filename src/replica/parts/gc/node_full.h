@@ -7,6 +7,9 @@
 #include "replica/retention/collect.h"
 #include "replica/retention/disk_order.h"
 
+/* Return true if a keeper on this device's disk has stopped for lack of space. */
+bool node_full_is_short(const struct node *n);
+
 /* In these functions, "last" is the result of the collector's latest round. */
 
 /* Return what this folder needs of its disk, and what it could give. */
@@ -22,7 +25,7 @@ struct full_plan {
 /* Begin or end the warning periods of this keeper and of the helpers, and say what is due. */
 struct full_plan node_full_review(struct node *n, const struct collect_result *last);
 
-/* Record that this keeper may drop the versions that it has ended until now. */
+/* Record that this keeper has dropped some of the versions that it has ended until now. */
 void node_full_note_yield(struct node *n);
 
 /* Return the time up to which this keeper leaves the versions that it has ended to the other

@@ -13,6 +13,7 @@ enum contact_row {
 	CONTACT_FULL = 'f',
 	CONTACT_HEARD = 'h',
 	CONTACT_LATE = 'l',
+	CONTACT_OBEYS_NOTICES = 'n',
 	CONTACT_REPLACED = 'r',
 	CONTACT_STORE = 's',
 	CONTACT_TAKEN = 't',

@@ -15,6 +15,9 @@
  * the loss of its source.  The state is journaled as NODE_DATE_LATE, and a replay restores the
  * rows.
  *
+ * A full keeper may free a version much sooner.  The same rule then covers the files that its
+ * notice concerns (node_notices.h).
+ *
  * Row: STATE_CONTACT device 'l' -> the time of the first late record of that author
  */
 #include "replica/parts/gc/node_late.h"
@@ -24,14 +27,20 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/gc/node_heard.h"
+#include "replica/parts/gc/node_notices.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/write/pin.h"
 
 #define LATE_MS (LIFETIME_ABSENT_MS - 7 * DAY_MS) /* clocks may differ */
 
-bool node_late_is_catching_up(const struct node *n)
+static bool has_late_bundles(const struct node *n)
 {
 	return n->tree->dates.flags & NODE_DATE_LATE;
+}
+
+bool node_late_is_catching_up(const struct node *n)
+{
+	return has_late_bundles(n) || node_notices_is_behind(n);
 }
 
 /* ---- late bundles ---- */
@@ -74,7 +83,7 @@ static void note_author(struct node *n, const struct device_id *author, int64_t 
 
 void node_late_replay(struct tree_state *tree, const struct bundle *b)
 {
-	if (tree == tree->node->tree && node_late_is_catching_up(tree->node))
+	if (tree == tree->node->tree && has_late_bundles(tree->node))
 		note_author(tree->node, &b->head.device, late_ms(tree->node, b, tree->dates.ms));
 }
 
@@ -92,7 +101,7 @@ static void begin_step(struct node *n, const struct event *ev)
 
 	if (!ms)
 		return;
-	for (uint32_t k = 0; !node_late_is_catching_up(n) && k < roster_count(n->roster); k++)
+	for (uint32_t k = 0; !has_late_bundles(n) && k < roster_count(n->roster); k++)
 		node_heard_set_row(n, &roster_at(n->roster, k)->device, CONTACT_LATE, 0);
 	note_author(n, &ev->bundle.take->head.device, ms);
 	node_clock_note_late(n, true);
@@ -165,7 +174,7 @@ static void note_step(struct node *n, const struct event *ev)
 	bool is_behind = false;
 
 	(void)ev;
-	if (!node_late_is_catching_up(n))
+	if (!has_late_bundles(n))
 		return;
 	if (!n->may_journal) /* The end of the catch-up needs a journal entry. */
 		return;
@@ -186,10 +195,15 @@ static void note_step(struct node *n, const struct event *ev)
 
 /* ---- the guard ---- */
 
-static bool is_late(struct node *n, uint64_t writer, uint64_t t)
+static bool is_late(struct node *n, struct dot record, uint64_t t)
 {
 	struct device_id author;
-	const int64_t first_ms = log_device(n->log, writer, &author)
+
+	if (node_notices_cover(n, record))
+		return true;
+	if (!has_late_bundles(n)) /* The rows may be outdated. */
+		return false;
+	const int64_t first_ms = log_device(n->log, record.inc, &author)
 					 ? node_heard_get_row(n, &author, CONTACT_LATE)
 					 : 0;
 
@@ -204,9 +218,9 @@ static bool is_late_file(struct node *n, struct inode_id file)
 	if (!cells_inode(n->view, file, &row) || row.type != TYPE_FILE)
 		return false;
 	for (uint32_t k = 0; k < row.heads_count; k++)
-		if (is_late(n, row.heads[k].o.dot.inc, row.heads[k].o.t))
+		if (is_late(n, row.heads[k].o.dot, row.heads[k].o.t))
 			return true;
-	return is_late(n, row.born.inc, row.born.t);
+	return is_late(n, (struct dot){row.born.inc, row.id.op}, row.born.t);
 }
 
 static bool guards(struct node *n, const struct shown *entry)
@@ -216,7 +230,6 @@ static bool guards(struct node *n, const struct shown *entry)
 	auto_list rivals = {0};
 	struct shown winner;
 
-	assert(node_late_is_catching_up(n)); /* Otherwise the rows may be outdated. */
 	pin_derived(&op, entry->at, nominal, &rivals);
 	for (uint32_t k = 0; k < rivals.count; k++)
 		if (is_late_file(n, rivals.at[k].s.file))

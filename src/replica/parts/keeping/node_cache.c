@@ -765,6 +765,7 @@ void node_cache_configure(struct node *n, const struct cache_policy *policy)
 {
 	struct node_cache *c = n->cache;
 	const bool is_first = policy->reserve && !c->limits.policy.reserve;
+	const bool yielded_before = node_collect_order(n).wanted > 0;
 
 	cache_configure(&c->limits, policy, n->now);
 	if (is_first) /* I5 */
@@ -772,6 +773,11 @@ void node_cache_configure(struct node *n, const struct cache_policy *policy)
 	update_evictable(n);
 	const struct disk_order order = node_collect_order(n);
 
+	if (order.wanted &&
+	    !yielded_before) { /* The last round had to spare this keeper's history. */
+		c->limits.changed = true;
+		c->is_collected = false;
+	}
 	if (!policy->disk.others.goal)
 		c->served_until_usec = 0;
 	c->free_goal = c->served_until_usec ? 0 : order.free_goal; /* I7 */

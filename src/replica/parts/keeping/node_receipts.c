@@ -178,6 +178,9 @@ static enum standing standing_of(struct node *n, const struct receipts_terms *te
 		return ABSENT;
 	if (node_distrust_has(n, holder)) /* I4 */
 		return terms->trusts_all ? PRESENT : ABSENT;
+	/* COMPAT(0.11.0): that release does not set RECEIPT_SHORT. */
+	if (keeper && terms->needs_room && keeper->store == STORE_FULL)
+		return ABSENT;
 	if (keeper && keeper->check == CHECK_OVERDUE)
 		return SILENT;
 	if (keeper)

@@ -11,6 +11,7 @@
  */
 #include "replica/parts/keeping/node_vouch.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/gc/node_full.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_keep_history.h"
 #include "replica/parts/keeping/node_stores.h"
@@ -78,6 +79,8 @@ static struct receipt empty_receipt(struct node *n, const struct request *reques
 		receipt.flags |= RECEIPT_KEEPS;
 	if (n->keep->keeps && is_fetching(n))
 		receipt.flags |= RECEIPT_FETCHING;
+	if (n->keep->keeps && node_full_is_short(n))
+		receipt.flags |= RECEIPT_SHORT;
 	if (has_unpublished(n, request->session))
 		receipt.flags |= RECEIPT_UNPUBLISHED;
 	return receipt;

@@ -86,7 +86,6 @@ static const struct {
 	[J_NODE] = {.rule = UNTIL_COLLECTED},
 	[J_KNOWN] = {.rule = UNTIL_COLLECTED},
 	[J_CLOCKS] = {.rule = UNTIL_REPLACED, .state_key = STATE_EXPIRY},
-	[J_THIN] = {.rule = UNTIL_REPLACED, .state_key = STATE_THIN},
 	[J_GIT] = {.rule = UNTIL_REPAIRED, .state_key = STATE_GIT},
 	[J_USED] = {.rule = UNTIL_UNUSED},
 	[J_APPLIED] = {.rule = UNTIL_SUPERSEDED},

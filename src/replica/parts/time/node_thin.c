@@ -2,12 +2,14 @@
 /*
  * node_thin.c - the durable state of history thinning: see node_thin.h
  *
- * Each J_THIN entry holds the whole state.  The horizon is written only when a version is thinned,
- * and at most once an hour, so an idle folder writes nothing.
+ * A J_THIN entry holds the whole state, or else a mark or a notice (tree/view/thin_marks.h).  The
+ * horizon is written only when a version is thinned, and at most once an hour, so an idle folder
+ * writes nothing.
  */
 #include "replica/parts/time/node_thin.h"
 #include "replica/parts/core/core.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/view/thin_marks.h"
 
 static enum err save_state(struct node *n, const struct thin_state *s)
 {
@@ -64,13 +66,57 @@ enum err node_thin_raise_horizon(struct node *n, int64_t horizon_ms)
 	return save_state(n, &s);
 }
 
+enum err node_thin_store(struct node *n, const struct wr *bodies)
+{
+	struct thin_state s;
+
+	assert(n->may_journal);
+	if (bodies->bad)
+		return fail(ERR_NOMEM);
+	n->view->bad = ERR_OK;
+	if (!thin_get_state(n->view, &s))
+		s = (struct thin_state){.first_t = core_timestamp(n)};
+	enum err e = n->view->bad;
+
+	if (e)
+		return e;
+	for (struct rd r = rd_of(wr_view(bodies)); !e && rd_left(&r);) {
+		const struct bytes body = rd_bytes(&r, THIN_MARKS_BODY_LEN);
+		size_t mark;
+
+		wr_bytes(step_entry(&n->step, J_THIN, &mark), body);
+		step_entry_end(&n->step, mark);
+		e = thin_marks_put(n->view, body);
+	}
+	const enum err saved = save_state(n, &s); /* The last entry must be a state. */
+
+	return e ? e : saved;
+}
+
 static enum err replay(struct node *n, const struct compact_entry *entry)
 {
+	if (thin_marks_matches(entry->body))
+		return thin_marks_put(n->view, entry->body);
 	return thin_put_state(n->view, entry->body);
+}
+
+static bool needs(struct node *n, const struct compact_entry *entry)
+{
+	struct thin_state s;
+	auto_wr current = {};
+
+	n->view->bad = ERR_OK;
+	if (thin_marks_matches(entry->body))
+		return thin_marks_is_current(n->view, entry->body);
+	if (!thin_get_state(n->view, &s))
+		return true;
+	thin_encode_state(&current, &s);
+	return current.bad || bytes_equal(wr_view(&current), entry->body);
 }
 
 const struct part node_thin_part = {
 	.entries = {J_THIN},
 	.replay = replay,
+	.needs = needs,
 	.start = node_thin_start,
 };

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/tree/view/thin_marks.c src/replica/tree/view/thin_marks.h \
 	src/replica/tree/view/thin.c src/replica/tree/view/thin.h \
 	src/replica/tree/view/arrival.c src/replica/tree/view/arrival.h \
 	src/replica/tree/view/harm.c src/replica/tree/view/harm.h \

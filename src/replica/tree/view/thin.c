@@ -22,6 +22,7 @@
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/names.h"
 #include "replica/tree/times.h"
+#include "replica/tree/view/thin_marks.h"
 
 #define ALL_VERSIONS ((struct dot){0, 0})
 #define RENAME_RECORDS_MAX 16 /* the records of one operation have consecutive timestamps */
@@ -462,22 +463,77 @@ static bool is_dropped(struct view *v, const struct history_version *h, const st
 	       !alert_rows_protects(v, h->inode, end.by) && !is_kept_turn(v, h, &end) && !v->bad;
 }
 
-bool thin_is_due(struct view *v, const struct history_version *h, int64_t now_ms)
+static bool is_dropped_at(struct view *v, const struct history_version *h, int64_t time_ms)
 {
 	struct thin_state s;
 
 	if (!thin_get_state(v, &s))
 		return false;
-	s.horizon_ms = thin_round_down(now_ms, HOUR_MS);
+	s.horizon_ms = thin_round_down(time_ms, HOUR_MS);
 	s.horizon_t = UINT64_MAX;
 	return is_dropped(v, h, &s);
+}
+
+enum thin_outlook thin_outlook(struct view *v, const struct history_version *h, int64_t now_ms,
+			       uint64_t *ret_end_t)
+{
+	struct ending end;
+
+	if (!is_dropped_at(v, h, now_ms + THIN_DAILY_AFTER_MS + HOUR_MS) ||
+	    !find_ending(v, h, &end))
+		return THIN_STAYS;
+	const int64_t last_hour_ms = thin_round_down(end.time_ms - 1, HOUR_MS);
+
+	*ret_end_t = end.by.t;
+	if (last_hour_ms >= h->h.o.time_ms && last_hour_ms > now_ms - DAY_MS)
+		return THIN_GOES_HOURLY;
+	return THIN_GOES;
+}
+
+bool thin_was_early(struct view *v, const struct history_version *h)
+{
+	const uint64_t marked_t = thin_marks_find(v, h->h.o.dot);
+	auto_inode i = {0};
+	struct place_row name;
+
+	if (!marked_t)
+		return false;
+	if (h->end == HISTORY_REPLACED)
+		return h->until_t <= marked_t;
+	/* The row of the save is not used, because it may expire before the removed file does. */
+	if (cells_inode(v, h->inode, &i) ? reg_anchor(v, &i, &name)
+					 : !history_inode(v, h->inode, &i))
+		return false;
+	return i.changed_t <= marked_t;
+}
+
+/* Other reasons to stay no longer count for a marked version, because its blocks may be gone. */
+static bool is_marked(struct view *v, const struct history_version *h)
+{
+	return thin_was_early(v, h) && !spared_has(v, h->inode, &h->h.o.dot) && !v->bad;
+}
+
+bool thin_is_due(struct view *v, const struct history_version *h, int64_t now_ms)
+{
+	return is_dropped_at(v, h, now_ms) || is_marked(v, h);
 }
 
 bool thin_is_thinned(struct view *v, const struct history_version *h)
 {
 	struct thin_state s;
 
-	return thin_get_state(v, &s) && s.horizon_ms && is_dropped(v, h, &s);
+	return (thin_get_state(v, &s) && s.horizon_ms && is_dropped(v, h, &s)) || is_marked(v, h);
+}
+
+bool thin_successor(struct view *v, struct inode_id inode, struct inode_id *ret)
+{
+	struct save save;
+
+	/* It may have lived on under another name. */
+	if (!get_save(v, inode, &save) || reg_live_name(v, inode, NULL))
+		return false;
+	*ret = save.successor;
+	return true;
 }
 
 bool thin_was_saved_over(struct view *v, struct inode_id inode)
@@ -501,6 +557,8 @@ bool thin_may_affect(struct view *v, int64_t time_ms)
 {
 	struct thin_state s;
 
+	if (time_ms % DAY_MS != 0 && time_ms <= thin_marks_latest_ms(v))
+		return true;
 	if (!thin_get_state(v, &s) || time_ms >= s.horizon_ms - THIN_HOURLY_AFTER_MS)
 		return false;
 	const bool daily = time_ms < s.horizon_ms - THIN_DAILY_AFTER_MS;

@@ -18,6 +18,9 @@
  * - versions that an undecided mass change replaced, or that a hold covers (holds.h);
  * - versions from before the store was first opened by a program that thins.
  *
+ * A keeper that lacks space may thin a version ahead of this schedule, and then stores a mark for
+ * it (thin_marks.h).
+ *
  * This module only decides.  The history sweep deletes the rows, and node_thin.h keeps the state.
  * Failures are in v->bad, and a version is then kept.
  */
@@ -65,6 +68,21 @@ void thin_note(struct view *v, const struct record *r);
 bool thin_is_due(struct view *v, const struct history_version *h, int64_t now_ms);
 /* Return true if a version counts as thinned, although its row exists. */
 bool thin_is_thinned(struct view *v, const struct history_version *h);
+
+enum thin_outlook {
+	THIN_STAYS, /* until it expires */
+	THIN_GOES, /* within a week */
+	THIN_GOES_HOURLY /* the same, but it is the last version of one of the past 24 hours */
+};
+/* Say what the schedule is going to do with a version.  Unless it stays, *ret_end_t gets the
+ * timestamp of its end. */
+enum thin_outlook thin_outlook(struct view *v, const struct history_version *h, int64_t now_ms,
+			       uint64_t *ret_end_t);
+/* Return true if a version was thinned ahead of the schedule. */
+bool thin_was_early(struct view *v, const struct history_version *h);
+
+/* Find the file that was renamed over this one.  Returns false if no save has replaced it. */
+bool thin_successor(struct view *v, struct inode_id inode, struct inode_id *ret);
 /* Return true if a newer file was renamed over this one. */
 bool thin_was_saved_over(struct view *v, struct inode_id inode);
 /* Find the record that did so, and its time.  Otherwise, the results are unchanged. */

@@ -276,6 +276,32 @@ static const struct {
 	 {{.held = 100}},
 	 {0}},
 
+	{"own history yields for keep_free, although nobody waits",
+	 {.deficit = 7},
+	 {{0}},
+	 {.wanted = 7}},
+	{"a keeper thins for its own folder",
+	 {.claim = {WAITS(10)}, .may_thin = true},
+	 {{0}},
+	 {.thins = 10}},
+	{"it thins for another folder", {.may_thin = true}, {{WAITS(10)}}, {.thins = 10, FIRST}},
+	{"it does not thin while nobody waits",
+	 {.deficit = 7, .may_thin = true},
+	 {{0}},
+	 {.wanted = 7}},
+	{"it does not thin for a sleeping author",
+	 {.claim = {.lacks = 10, .for_all = {10, 0}}, .may_thin = true},
+	 {{0}},
+	 {0}},
+	{"it does not thin for space that is coming back",
+	 {.claim = {WAITS(10)}, .freeing = 10, .may_thin = true},
+	 {{0}},
+	 {0}},
+	{"it does not thin if the caches suffice",
+	 {.claim = {WAITS(10), .goal = 10}, .may_thin = true},
+	 {{.cached = 10}},
+	 {0}},
+
 	{"the folder that lacks least goes first",
 	 {.claim = {WAITS(900)}, .history = 3},
 	 {{WAITS(30)}, {CATCHES_UP(10)}},
@@ -298,7 +324,7 @@ static void test_the_order_follows_the_table(void **state)
 
 		if (order.free_goal != expected.free_goal || order.yield != expected.yield ||
 		    order.wanted != expected.wanted || order.leaves != expected.leaves ||
-		    order.goes_first != expected.goes_first)
+		    order.goes_first != expected.goes_first || order.thins != expected.thins)
 			fail_msg("%s", rows[row].name);
 	}
 }

@@ -1,0 +1,493 @@
+// SPDX-License-Identifier: MIT
+/* test_full_history.c - a job's checkpoints fill a disk.  A is the NAS, and B the workstation. */
+#include "codec/features.h"
+#include "codec/thinning_wire.h"
+#include "pair.h"
+#include "replica/node_impl.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_late.h"
+#include "replica/parts/gc/node_thin_early.h"
+#include "replica/parts/replay/node_compact.h"
+#include "replica/parts/time/node_clock.h"
+#include "replica/parts/time/node_thin.h"
+#include "replica/tree/query/past.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define OK(call) assert_int_equal((call), ERR_OK)
+
+constexpr uint32_t FILE_BYTES = PAIR_CHUNK;
+constexpr uint64_t KEEP_FREE = UINT64_C(1) << 30;
+constexpr uint64_t ROOMY = 100 * KEEP_FREE;
+constexpr uint64_t OLD_FEATURES = FEATURES_ANNOUNCED & ~FEATURE_THINNING;
+constexpr uint32_t SAVES_MAX = 24;
+
+enum way { IN_PLACE, BY_RENAME, WAYS };
+
+static struct pair p;
+static struct side *const nas = &p.a, *const workstation = &p.b, *laptop;
+static uint32_t saves;
+static struct wr manifests[SAVES_MAX];
+
+static void pass(int64_t ms)
+{
+	for (int k = 0; k < 8; k++) {
+		pair_run(&p);
+		pair_wait(&p, (uint64_t)ms * 1000 / 8);
+	}
+	pair_run(&p);
+}
+
+static struct bytes fresh(void)
+{
+	static uint8_t data[FILE_BYTES];
+	static uint32_t number;
+
+	memcpy(data, &(uint32_t){++number}, sizeof(number));
+	return BYTES_OF(data);
+}
+
+/* Open a session, in which y has certain features. */
+static uint64_t connect_with(struct side *x, struct side *y, uint64_t features)
+{
+	const uint64_t session = pair_connect(x, y);
+
+	OK(pair_step(x,
+		     &(struct event){.kind = EV_FEATURES, .peer = session, .features = features}));
+	OK(pair_step(y, &(struct event){.kind = EV_FEATURES,
+					.peer = session,
+					.features = FEATURES_ANNOUNCED}));
+	return session;
+}
+
+static void set_free_space(struct side *s, uint64_t available)
+{
+	OK(pair_step(s, &(struct event){.kind = EV_POLICY,
+					.policy.cache = {.keep_free = KEEP_FREE,
+							 .usage.available = available}}));
+}
+
+static void restart(struct side *s)
+{
+	pair_stop(s);
+	s->config.keep_ms = 30 * DAY_MS;
+	s->config.thin_early_bytes = FILE_BYTES;
+	pair_start(s);
+}
+
+static void keep(struct side *s)
+{
+	OK(pair_step(s, &(struct event){.kind = EV_KEEP, .hold = {INODE_ROOT, true}}));
+	pass(MINUTE_MS);
+}
+
+static void pass_until(int64_t period_ms, int64_t offset_ms)
+{
+	OK(pair_step(nas, &(struct event){.kind = EV_TICK}));
+	pass(period_ms - (node_clock_wall_ms(nas->node) - offset_ms) % period_ms);
+}
+
+/* Connect the NAS and the workstation at 01:05.  A laptop with these features has met the NAS. */
+static uint64_t begin(uint64_t laptop_features)
+{
+	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
+	laptop = laptop_features ? pair_add(&p, "laptop") : nullptr;
+	if (laptop)
+		pair_let_in(nas, laptop, ROLE_WRITER);
+	pair_unlink(&p);
+	restart(nas);
+	restart(workstation);
+	const uint64_t session = connect_with(nas, workstation, FEATURES_ANNOUNCED);
+	const uint64_t visit = laptop ? connect_with(nas, laptop, laptop_features) : 0;
+
+	keep(nas);
+	if (visit)
+		pair_disconnect(&p, visit);
+	pass_until(DAY_MS, HOUR_MS + 5 * MINUTE_MS);
+	for (saves = SAVES_MAX; saves > 0; saves--)
+		wr_reset(&manifests[saves - 1]);
+	return session;
+}
+
+static void end(void)
+{
+	for (uint32_t k = 0; k < SAVES_MAX; k++)
+		wr_fini(&manifests[k]);
+	pair_fini(&p);
+}
+
+static void save_on(struct side *s, enum way way, uint32_t count)
+{
+	for (struct shown entry; count > 0; count--) {
+		struct view_attr attr;
+
+		if (way == IN_PLACE && !pair_lookup(s, "last", &entry)) {
+			pair_edit(s, "last", fresh());
+		} else {
+			(void)pair_put(s, "tmp", fresh());
+			OK(pair_rename(s, "tmp", "last"));
+		}
+		pass(8000);
+		OK(pair_lookup(s, "last", &entry));
+		OK(view_stat(s->node->view, entry.id, &attr));
+		assert_true(saves < SAVES_MAX);
+		wr_bytes(&manifests[saves++], attr.content);
+	}
+}
+
+static void save(enum way way, uint32_t count)
+{
+	save_on(workstation, way, count);
+}
+
+/* Fill the NAS's disk so that so many saves must go before it can take a new file. */
+static void fill_nas(uint32_t saves_needed, int64_t for_ms)
+{
+	pass(MINUTE_MS);
+	set_free_space(nas, KEEP_FREE - (saves_needed - 1) * (uint64_t)FILE_BYTES);
+	(void)pair_put(workstation, "thesis", fresh());
+	pass(40000);
+	pass(for_ms);
+}
+
+/* Check the saves that a device stores: '#' for each that it has, and '.' for the others. */
+static void expect(struct side *s, const char *stored)
+{
+	char found[SAVES_MAX + 1] = {};
+
+	for (uint32_t k = 0; k < saves; k++) {
+		uint64_t local = 0;
+
+		OK(node_local_bytes(s->node, wr_view(&manifests[k]), &local));
+		found[k] = local == FILE_BYTES ? '#' : '.';
+	}
+	assert_string_equal(found, stored);
+}
+
+static uint32_t count_listed(struct side *s)
+{
+	struct past_versions list = {};
+	struct past_dir root;
+
+	past_root(&root);
+	OK(past_versions(s->node->view, &root, bytes_text("last"), &list));
+	const uint32_t count = list.count;
+
+	past_versions_fini(&list);
+	return count;
+}
+
+static void expect_file(const struct history_costs_top *top, uint32_t k, const char *path,
+			uint64_t versions)
+{
+	char found[64];
+
+	assert_true(k < top->count);
+	assert_true(history_costs_path(nas->node->view, &top->at[k], found, sizeof(found)));
+	assert_string_equal(found, path);
+	assert_int_equal(top->at[k].versions, versions);
+	assert_in_range(top->at[k].bytes, versions * FILE_BYTES, versions * (FILE_BYTES + 999));
+}
+
+/* ---- thinning early ---- */
+
+static void test_only_as_much_goes_as_is_needed_and_a_new_index_agrees(void **)
+{
+	for (enum way way = 0; way < WAYS; way++) {
+		struct history_costs_top losses;
+		const uint64_t session = begin(0);
+
+		save(way, 16);
+		fill_nas(1, 0);
+		expect(nas, "..##############");
+		assert_int_equal(count_listed(nas), 14);
+		assert_true(node_thin_early_losses(nas->node, &losses) > 0);
+		expect_file(&losses, 0, "last", 2);
+		pair_disconnect(&p, session);
+		restart(nas);
+		assert_int_equal(count_listed(nas), 14);
+		assert_int_equal(count_listed(workstation), 16);
+		end();
+	}
+}
+
+static void test_nothing_goes_unless_that_is_enough(void **)
+{
+	for (uint32_t needed = 5; needed <= 6; needed++) {
+		(void)begin(0);
+		save(BY_RENAME, 16);
+		fill_nas(needed, 10 * MINUTE_MS);
+		expect(nas, needed == 5 ? ".....###########" : "################");
+		end();
+	}
+}
+
+static void test_the_last_version_of_an_hour_goes_last_and_midnight_stays(void **)
+{
+	for (uint32_t needed = 2; needed <= 3; needed++) {
+		(void)begin(0);
+		save(IN_PLACE, 1);
+		pass_until(DAY_MS, MINUTE_MS);
+		save(IN_PLACE, 2);
+		pass_until(HOUR_MS, MINUTE_MS);
+		save(IN_PLACE, 12);
+		fill_nas(needed, 0);
+		expect(nas, needed == 2 ? "#.#.###########" : "#...###########");
+		end();
+	}
+}
+
+static void test_deletions_and_overwrites_of_another_device_stay(void **)
+{
+	(void)begin(0);
+	save_on(nas, IN_PLACE, 1);
+	save(IN_PLACE, 12);
+	OK(pair_unlink_name(workstation, "last"));
+	fill_nas(1, 10 * MINUTE_MS);
+	expect(nas, "#.###########");
+	end();
+}
+
+/* ---- members that are away ---- */
+
+static void test_what_may_have_reached_an_absent_member_stays(void **)
+{
+	enum { NOT_SENT, SENT_BY_NAS, SENT_BY_AUTHOR, AUTHOR_RESTARTS, CASES };
+
+	for (int k = 0; k < CASES * WAYS; k++) {
+		const int how = k / WAYS;
+		const enum way way = k % WAYS;
+		const uint64_t session = begin(FEATURES_ANNOUNCED);
+
+		save(way, 2);
+		if (how == SENT_BY_NAS || how == SENT_BY_AUTHOR) { /* It does not acknowledge. */
+			const uint64_t visit = connect_with(how == SENT_BY_NAS ? nas : workstation,
+							    laptop, FEATURES_ANNOUNCED);
+
+			pair_disconnect(&p, visit);
+		} else if (how == AUTHOR_RESTARTS) {
+			pair_disconnect(&p, session);
+			restart(workstation);
+			(void)connect_with(nas, workstation, FEATURES_ANNOUNCED);
+		}
+		save(way, 14);
+		fill_nas(1, 10 * MINUTE_MS);
+		expect(nas, how == NOT_SENT ? ".....###########" : "##...###########");
+		end();
+	}
+}
+
+static void test_nothing_goes_past_an_old_or_silent_member(void **)
+{
+	enum { OLD_LAPTOP, OLD_AUTHOR, SILENT_LAPTOP, LAPTOP_AT_AUTHOR, CASES };
+
+	for (int how = 0; how < CASES; how++) {
+		const uint64_t session =
+			begin(how == OLD_LAPTOP ? OLD_FEATURES : FEATURES_ANNOUNCED);
+
+		if (how == OLD_AUTHOR) {
+			pair_disconnect(&p, session);
+			(void)connect_with(nas, workstation, OLD_FEATURES);
+		}
+		if (how == SILENT_LAPTOP || how == LAPTOP_AT_AUTHOR) {
+			(void)connect_with(how == SILENT_LAPTOP ? nas : workstation, laptop,
+					   FEATURES_ANNOUNCED);
+			pass(MINUTE_MS);
+			laptop->deaf = true;
+		}
+		save(BY_RENAME, 16);
+		fill_nas(1, 10 * MINUTE_MS);
+		expect(nas, "################");
+		end();
+	}
+}
+
+static enum err try_to_change(struct side *s, enum way way)
+{
+	struct event open = {.kind = EV_OPEN, .open.write = true};
+	struct shown entry;
+
+	if (way == BY_RENAME)
+		return pair_rename(s, "last", "best");
+	OK(pair_lookup(s, "last", &entry));
+	open.open.inode = entry.id;
+	return pair_step(s, &open);
+}
+
+static void test_a_returning_member_changes_no_thinned_version(void **)
+{
+	for (enum way way = 0; way < WAYS; way++) {
+		struct shown entry;
+
+		(void)begin(FEATURES_ANNOUNCED);
+		save(way, 16);
+		fill_nas(1, 10 * MINUTE_MS);
+		(void)pair_put(laptop, "notes", fresh());
+		const uint64_t visit = connect_with(workstation, laptop, FEATURES_ANNOUNCED);
+
+		for (int k = 0; k < 10000 && pair_lookup(laptop, "last", &entry); k++)
+			if (!pair_run_one(&p))
+				pair_wait(&p, 10000);
+		pair_disconnect(&p, visit);
+		pair_forget(&p);
+		assert_int_equal(try_to_change(laptop, way), ERR_UNREACHABLE);
+		restart(laptop);
+		assert_int_equal(try_to_change(laptop, way), ERR_UNREACHABLE);
+		OK(pair_rename(laptop, "notes", "letter"));
+		(void)connect_with(nas, laptop, FEATURES_ANNOUNCED);
+		pass(MINUTE_MS);
+		assert_false(node_late_is_catching_up(laptop->node));
+		OK(try_to_change(laptop, way));
+		end();
+	}
+}
+
+static void test_a_false_notice_ends_with_a_later_acknowledgement(void **)
+{
+	const uint64_t session = begin(0);
+	struct wr body = {};
+
+	save(IN_PLACE, 1);
+	const struct thinning_wire lie = {
+		.kind = THINNING_NOTICES,
+		.vector = vector_new(&(struct where){log_current(workstation->node->log), 999}, 1)};
+
+	thinning_wire_encode(&body, &lie);
+	OK(pair_step(nas,
+		     &(struct event){.kind = EV_HISTORY, .peer = session, .body = wr_view(&body)}));
+	vector_unref(lie.vector);
+	wr_fini(&body);
+	save(IN_PLACE, 1);
+	assert_true(node_late_is_catching_up(nas->node));
+	pass(2 * HOUR_MS);
+	save(IN_PLACE, 1);
+	pass(MINUTE_MS);
+	assert_false(node_late_is_catching_up(nas->node));
+	end();
+}
+
+/* Release 0.11.0 replays every J_THIN as a state, so each must be valid as one, and the last right.
+ */
+static void test_the_journal_stays_readable_for_the_previous_release(void **)
+{
+	struct thin_state live, last = {};
+	uint32_t needed = 0;
+
+	(void)begin(FEATURES_ANNOUNCED);
+	save(BY_RENAME, 16);
+	fill_nas(1, 0);
+	assert_true(thin_get_state(nas->node->view, &live));
+	for (const struct pair_frame *f = nas->frames; f < nas->frames + nas->frames_count; f++) {
+		struct rd r = rd_of((struct bytes){nas->journal.at + f->at, f->len});
+
+		for (struct compact_entry entry; rd_left(&r);) {
+			OK(node_compact_next_entry(&r, f->at + f->len, &entry));
+			if (entry.kind != J_THIN)
+				continue;
+			struct rd body = rd_of(entry.body);
+
+			last.first_t = rd_u64(&body);
+			last.horizon_ms = (int64_t)rd_u64(&body);
+			last.horizon_t = rd_u64(&body);
+			assert_true(rd_done(&body) && last.horizon_ms >= 0);
+			needed += last.horizon_ms % 2 && node_thin_part.needs(nas->node, &entry);
+		}
+		assert_int_equal(last.horizon_ms % HOUR_MS, 0);
+	}
+	assert_memory_equal(&last, &live, sizeof(live));
+	assert_int_equal(needed, 3); /* A compaction keeps the notice and both marks. */
+	end();
+}
+
+/* ---- a keeper's own history ---- */
+
+static void test_own_history_yields_when_keep_free_needs_the_space(void **)
+{
+	static const struct {
+		uint64_t available, on_nas;
+		const char *stored;
+	} rows[] = {
+		{KEEP_FREE, ROOMY, "####"},
+		{KEEP_FREE - 1, ROOMY, "...#"},
+		{KEEP_FREE - 1, KEEP_FREE, "####"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		(void)begin(0);
+		keep(workstation);
+		save(BY_RENAME, 4);
+		set_free_space(nas, rows[i].on_nas);
+		for (int k = 0; k < 3; k++) { /* Earlier rounds have found nothing to free. */
+			set_free_space(workstation, k < 2 ? KEEP_FREE : rows[i].available);
+			pass(k < 2 ? MINUTE_MS : 5000); /* A write waits for ten seconds. */
+		}
+		expect(workstation, rows[i].stored);
+		expect(nas, "####");
+		end();
+	}
+}
+
+static void test_what_a_keeper_has_left_to_the_nas_is_not_thinned_early(void **)
+{
+	(void)begin(0);
+	keep(workstation);
+	save(BY_RENAME, 3);
+	for (int k = 0; k < 2; k++) {
+		set_free_space(workstation, KEEP_FREE - 1);
+		pass(MINUTE_MS);
+	}
+	set_free_space(workstation, ROOMY);
+	save(BY_RENAME, 13);
+	fill_nas(1, 10 * MINUTE_MS);
+	expect(workstation, "..##############");
+	expect(nas, "##...###########");
+	end();
+}
+
+/* ---- what the history costs ---- */
+
+static void test_the_costliest_files_are_named(void **)
+{
+	(void)begin(0);
+	(void)pair_put(workstation, "film", fresh());
+	(void)pair_put(workstation, "paper", fresh());
+	(void)pair_put(workstation, "untouched", fresh());
+	pass(MINUTE_MS);
+	OK(pair_unlink_name(workstation, "film"));
+	for (int k = 0; k < 2; k++) {
+		pair_edit(workstation, "paper", fresh());
+		pass(MINUTE_MS);
+	}
+	save(BY_RENAME, 4);
+	pass(2 * HOUR_MS);
+	const struct history_costs_top *top = node_collect_costliest(nas->node);
+
+	assert_int_equal(top->count, 3);
+	expect_file(top, 0, "last", 3);
+	expect_file(top, 1, "paper", 2);
+	expect_file(top, 2, "film", 1);
+	end();
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_only_as_much_goes_as_is_needed_and_a_new_index_agrees),
+		cmocka_unit_test(test_nothing_goes_unless_that_is_enough),
+		cmocka_unit_test(test_the_last_version_of_an_hour_goes_last_and_midnight_stays),
+		cmocka_unit_test(test_deletions_and_overwrites_of_another_device_stay),
+		cmocka_unit_test(test_what_may_have_reached_an_absent_member_stays),
+		cmocka_unit_test(test_nothing_goes_past_an_old_or_silent_member),
+		cmocka_unit_test(test_a_returning_member_changes_no_thinned_version),
+		cmocka_unit_test(test_a_false_notice_ends_with_a_later_acknowledgement),
+		cmocka_unit_test(test_the_journal_stays_readable_for_the_previous_release),
+		cmocka_unit_test(test_own_history_yields_when_keep_free_needs_the_space),
+		cmocka_unit_test(test_what_a_keeper_has_left_to_the_nas_is_not_thinned_early),
+		cmocka_unit_test(test_the_costliest_files_are_named),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
