@@ -205,17 +205,17 @@ static enum exits one(const char *command, const char *path, const struct nearby
 			 (strcmp(command, "pin") == 0 && !output_is_json());
 	/* The other keepers renew their promises after "keep none", and a check waits for that. */
 	const bool checks = strcmp(command, "keep") == 0 && strcmp(a->paths[1], "none") == 0;
+	const bool shows_space = strcmp(command, "du") == 0 && (!a->local || output_is_json());
 	json_t *o;
 	enum exits x = act(command, path);
 
 	if (!x && strcmp(command, "pin") == 0 && confirm_is_typed())
 		x = follow_pin(path);
 	if (!x)
-		x = client_once(
-			false, why ? "why" : "survey",
-			with_path(path, json_pack("{s:b, s:b}", "space", strcmp(command, "du") == 0,
-						  "check", checks)),
-			&o);
+		x = client_once(false, why ? "why" : "survey",
+				with_path(path, json_pack("{s:b, s:b}", "space", shows_space,
+							  "check", checks)),
+				&o);
 	if (x)
 		return x;
 	if (!why && json_object_get(o, "space")) /* "du" of a whole folder */

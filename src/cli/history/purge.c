@@ -365,8 +365,8 @@ static enum exits refuse_empty(json_t *plan, const char *path)
 	return client_fail(
 		EXIT_NO_SUCH, "cannot purge %s: %s", path,
 		field_flag(plan, "exists")
-			? "this device has no history of it. Current contents are never "
-			  "purged, so delete or replace the file first."
+			? "this device has no earlier version of it, and current contents "
+			  "are never purged."
 			: "no such file, now or in this device's history. To list what was "
 			  "removed from a directory, run: peerfs versions DIR");
 }

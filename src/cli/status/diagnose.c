@@ -130,6 +130,7 @@ static void check_store(json_t *problems, const json_t *facts)
 			   "continues by itself when there is free space. A file can take twice "
 			   "its size while it is being written. Removed files keep their space "
 			   "until their history expires.");
+		show_space_name_costliest(p, json_object_get(facts, "space"));
 		if (field_number(facts, "keepers")) /* Otherwise this frees nothing. */
 			no_space_offer_on_demand(p, facts);
 		if (can_evict(facts))
@@ -155,9 +156,9 @@ static void check_store(json_t *problems, const json_t *facts)
 		fix_offer(p, "Run", FIX_RESTART);
 	}
 	if (field_flag(facts, "late_changes")) {
-		p = problem_add(problems, PROBLEM_LATE_CHANGES,
-				"files that arrived weeks late are read-only until this device has "
-				"caught up");
+		p = problem_add(
+			problems, PROBLEM_LATE_CHANGES,
+			"files that arrived late are read-only until this device has caught up");
 		fix_offer(p, "Connect a keeper or their author, and run", FIX_WAIT_PULLED_ALL);
 		problem_fix(p, "If the author is gone for good", "peerfs retire DEVICE");
 		problem_mark_last_resort(p);

@@ -219,6 +219,7 @@ void no_space_check_disk(json_t *problems, const json_t *folder)
 				has_reserve ? "keep_free and the reserve" : "keep_free");
 
 	problem_explain(p, "Pinned and kept files are not fetched until there is more.");
+	show_space_name_costliest(p, space);
 	(void)no_space_name_quota(p, folder);
 	fix_offer(p, "Free some space, or run", FIX_KEEP_FREE, field_text(folder, "name"));
 	show_space_offer_move(p, folder);
@@ -262,6 +263,7 @@ static void report_this_keeper(json_t *problems, const json_t *folder)
 		problem_explain(p, "The %s. " RELEASE_WARNING, json_string_value(cost));
 	else
 		problem_explain(p, RELEASE_WARNING);
+	show_space_name_costliest(p, json_object_get(folder, "space"));
 	(void)no_space_name_quota(p, folder);
 	fix_offer(p, "Free some space. To see what the store holds, run", FIX_STORE_USAGE, name);
 	show_space_offer_move(p, folder);

@@ -41,6 +41,20 @@ static void print_held(const json_t *space, const char *indent)
 	}
 }
 
+static void print_costliest(const json_t *space, const char *indent)
+{
+	const json_t *files = json_object_get(space, "costliest");
+
+	for (size_t i = 0; i < json_array_size(files); i++) {
+		const json_t *file = json_array_get(files, i);
+
+		output_say("%s%9s    %s for %s%s", indent, "",
+			   format_bytes(field_number(file, "bytes")).text,
+			   output_quote(field_text(file, "path")),
+			   field_flag(file, "deleted") ? " (deleted)" : "");
+	}
+}
+
 void show_space_parts(const json_t *space, const char *indent)
 {
 	static const struct {
@@ -76,12 +90,62 @@ void show_space_parts(const json_t *space, const char *indent)
 	for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
 		if (parts[i].always || field_number(space, parts[i].key))
 			print_part(indent, field_number(space, parts[i].key), parts[i].text);
-		if (strcmp(parts[i].key, "history") == 0)
-			print_held(space, indent);
+		if (strcmp(parts[i].key, "history") != 0)
+			continue;
+		print_costliest(space, indent);
+		print_held(space, indent);
 	}
 }
 
 /* ---- problems ---- */
+
+/* Join the paths of a list of files.  NULL: the list is empty, or there is no memory. */
+static json_t *join_paths(const json_t *files)
+{
+	json_t *text = NULL;
+
+	for (size_t i = 0; i < json_array_size(files); i++) {
+		json_auto_t *before = text;
+
+		text = json_sprintf("%s%s%s", before ? json_string_value(before) : "",
+				    before ? ", " : "",
+				    output_quote(field_text(json_array_get(files, i), "path")));
+	}
+	return text;
+}
+
+/* The sizes are left to "du", because the page refuses a fix whose problem's text has changed. */
+void show_space_name_costliest(json_t *problem, const json_t *space)
+{
+	json_auto_t *paths = join_paths(json_object_get(space, "costliest"));
+
+	if (paths)
+		problem_explain(problem, "%s The files whose history takes the most space: %s.",
+				field_text(problem, "detail"), json_string_value(paths));
+}
+
+static void report_early_thinning(json_t *problems, const json_t *folder)
+{
+	const json_t *thinned = json_object_get(json_object_get(folder, "space"), "thinned_early");
+	const json_t *files = json_object_get(thinned, "files");
+	const bool has_more = field_number(thinned, "file_count") > json_array_size(files);
+	json_auto_t *paths = join_paths(files);
+
+	if (!thinned)
+		return;
+	json_t *p =
+		problem_add(problems, PROBLEM_THINNED_EARLY,
+			    "to make room for current files, this device has erased old versions "
+			    "of %s%s",
+			    paths ? json_string_value(paths) : "deleted files",
+			    paths && has_more ? " and other files" : "");
+
+	problem_explain(p,
+			"They would have been erased within a week. The last ten versions of each "
+			"file and the state at each midnight (UTC) are still there.");
+	fix_offer(p, "To see what takes the space, run", FIX_STORE_USAGE,
+		  field_text(folder, "name"));
+}
 
 static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, const char *folder)
 {
@@ -385,6 +449,7 @@ void show_space_diagnose(json_t *problems, const json_t *folder)
 	if (is_full || field_flag(folder, "no_room"))
 		report_last_deletions(problems, space, field_text(folder, "name"));
 	check_streaming(problems, folder);
+	report_early_thinning(problems, folder);
 	/* A connected member normally confirms within seconds. */
 	add_blockers(problems, json_object_get(space, key), field_text(folder, "name"), false);
 }

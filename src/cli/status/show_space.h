@@ -46,4 +46,7 @@ void show_space_check_cache(json_t *problems, const json_t *folder);
 /* Add the fix that moves the store to a larger disk. */
 void show_space_offer_move(json_t *problem, const json_t *folder);
 
+/* Add the files whose history takes the most space to a problem's explanation. */
+void show_space_name_costliest(json_t *problem, const json_t *space);
+
 #endif

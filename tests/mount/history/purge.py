@@ -349,7 +349,7 @@ def refuses_what_it_cannot_do(make):
     assert "only an admin" in b.error
     for name in "current", "never", "never/there":
         a.run("purge", a.path(name), "--yes", code=10)
-        assert ("delete or replace the file first" in a.error) == (name == "current"), a.error
+        assert ("has no earlier version of it" in a.error) == (name == "current"), a.error
     a.run("purge", a.path("removed"), "--yes", "--timeout", "soon", code=2)
     assert "purge" not in a.status() and versions(a, "removed") == [4]
     purge(a, "removed", "--yes")

@@ -80,7 +80,7 @@ static enum exits on_survey(struct asked *a)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	x = survey_of(a, p, unchecked, &a->result);
 	if (!x && field_flag(a->parameters, "space") && inode_equal(p->s.id, INODE_ROOT))
-		field_set(a->result, "space", space_json(a->d, p->f));
+		field_set(a->result, "space", space_measured_json(a->d, p->f, a->client));
 	return x;
 }
 

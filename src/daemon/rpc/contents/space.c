@@ -13,6 +13,7 @@
  * stop at any time, and an interrupted command leaves nothing behind.
  */
 #include "daemon/rpc/contents/space.h"
+#include "base/cleanup.h"
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/method.h"
@@ -25,6 +26,7 @@
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_lists.h"
+#include "replica/parts/gc/node_thin_early.h"
 #include "replica/tree/query/gitdir.h"
 #include "store/aside.h"
 #include "store/footprint.h"
@@ -42,6 +44,7 @@
 #define PROMISE_USEC 10000000 /* that gc waits if only the promise of a keeper is missing */
 #define STALL_USEC 15000000 /* that gc waits for a checkpoint that makes no progress */
 #define REST_MS 5
+#define COSTLIEST_FILES 3
 
 struct space_request {
 	int64_t older_than_ms; /* -1: keep_versions */
@@ -228,6 +231,44 @@ static json_t *holds_json(struct node *n)
 	return list;
 }
 
+/* List up to max files that still have a path.  Call it under the folder lock. */
+static json_t *costs_json(struct node *n, const struct history_costs_top *top, size_t max,
+			  bool counts_versions)
+{
+	json_t *list = json_array();
+	char path[PATH_MAX];
+
+	for (uint32_t k = 0; k < top->count && json_array_size(list) < max; k++) {
+		const struct history_cost *cost = &top->at[k];
+
+		if (!history_costs_path(node_view(n), cost, path, sizeof(path)))
+			continue;
+		json_t *file = json_object();
+
+		tell_put(file, "path", path);
+		field_set_number(file, "bytes", cost->bytes);
+		if (counts_versions)
+			field_set_number(file, "versions", cost->versions);
+		else
+			field_set_flag(file, "deleted", cost->name_len > 0);
+		(void)json_array_append_new(list, file);
+	}
+	return list;
+}
+
+/* Name the files that have lost versions because the disk was full.  Call it under the lock. */
+static void put_thinned_early(json_t *space, struct node *n)
+{
+	auto_free struct history_costs_top *losses = malloc(sizeof(*losses));
+	const int64_t time_ms = losses ? node_thin_early_losses(n, losses) : 0;
+
+	if (time_ms)
+		field_set(space, "thinned_early",
+			  json_pack("{s:I, s:I, s:o}", "time_ms", (json_int_t)time_ms, "file_count",
+				    (json_int_t)losses->files, "files",
+				    costs_json(n, losses, HISTORY_COSTS_FILES, true)));
+}
+
 static uint64_t history_bytes(const uint64_t *bytes)
 {
 	return bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] + bytes[COLLECT_UNSTABLE] +
@@ -275,6 +316,9 @@ json_t *space_last_json(const struct daemon *d, struct folder *f)
 	node_collect_report(n, &report);
 	field_set(object, "retained", retained_json(n, &report.last, false));
 	field_set(object, "undelivered", holds_json(n));
+	field_set(object, "costliest",
+		  costs_json(n, node_collect_costliest(n), COSTLIEST_FILES, false));
+	put_thinned_early(object, n);
 	host_unlock(f->host);
 	const uint64_t live = packs.allocated - packs.dead; /* with the blocks' headers */
 	const uint64_t headers = (report.last.blocks - report.last.freed_blocks) * PACK_HEAD;
@@ -396,6 +440,55 @@ json_t *space_json(const struct daemon *d, struct folder *f)
 	return space;
 }
 
+static bool is_collector_idle(void *arg)
+{
+	struct host *h = ((struct run *)arg)->folder->host;
+
+	host_lock(h);
+	const bool busy = node_collect_is_busy(host_node(h));
+
+	host_unlock(h);
+	return !busy;
+}
+
+static bool try_start(void *arg)
+{
+	return claim_collector(((struct run *)arg)->folder);
+}
+
+static bool is_in_vain(struct folder *f, const struct ctl *client)
+{
+	return host_health(f->host).stop || (client && ctl_has_hung_up(client));
+}
+
+/* Run a dry round, and wait for it.  Returns ERR_BUSY while another request has the collector. */
+static enum err await_dry_round(struct folder *f, const struct ctl *client)
+{
+	struct event ev = {.kind = EV_COLLECT,
+			   .collect.request = {.older_than_ms = -1, .dry_run = true}};
+	struct run run = {.folder = f};
+
+	if (!wait_for(&run, CALL_MS, try_start))
+		return ERR_BUSY;
+	const enum err e = host_step(f->host, &ev);
+
+	run.ticket = ev.collect.ticket;
+	while (!e && !wait_for(&run, CALL_MS, is_collected) && !is_in_vain(f, client))
+		f->collector_claimed_usec = clock_usec() + CLAIM_USEC;
+	f->collector_claimed_usec = 0;
+	if (e == ERR_BUSY)
+		(void)wait_for(&run, CALL_MS, is_collector_idle);
+	return e;
+}
+
+json_t *space_measured_json(const struct daemon *d, struct folder *f, const struct ctl *client)
+{
+	while (!health_index_is_damaged(f) && await_dry_round(f, client) == ERR_BUSY &&
+	       !is_in_vain(f, client))
+		continue;
+	return space_last_json(d, f);
+}
+
 /* ---- peerfs gc ---- */
 
 static bool are_lists_done(void *arg)
@@ -458,22 +551,6 @@ static bool is_acknowledged(void *arg)
 	struct host *h = ((struct run *)arg)->folder->host;
 
 	return !has_connected_blocker(h) && !awaits_promise(h);
-}
-
-static bool is_collector_idle(void *arg)
-{
-	struct host *h = ((struct run *)arg)->folder->host;
-
-	host_lock(h);
-	const bool busy = node_collect_is_busy(host_node(h));
-
-	host_unlock(h);
-	return !busy;
-}
-
-static bool try_start(void *arg)
-{
-	return claim_collector(((struct run *)arg)->folder);
 }
 
 static uint64_t floor_of(struct host *h)
