@@ -13,7 +13,9 @@ import pytest
 import hangs
 from daemons import sync
 from devices import PATIENCE, eventually, helper, pair, read, same, skip, write
+from findings import apply_fix, expect_problem
 from saving import save_by_rename, save_with_backup
+from webpage import Server
 
 pytestmark = pytest.mark.devices
 SIZE = 30000  # too large to travel inside a record
@@ -54,6 +56,27 @@ def outdated(make, names):
     sync(a, b)
     b.run("pause")
     return a, b, first
+
+
+@pytest.mark.full
+def a_file_that_is_rewritten_all_day_is_not_downloaded_all_day(make):
+    """test_working_set.c shows the rule with a smaller limit."""
+    node, laptop = pair(make)
+    write(node.path("model.pt"), os.urandom(SIZE))
+    sync(node, laptop)
+    read(laptop.path("model.pt"))
+    for mib in 520, 520, 1:
+        save_by_rename(node.path("model.pt"), os.urandom(mib << 20))
+        sync(node, laptop)
+        assert is_local(laptop, "model.pt") == (mib > 1)
+    problem = expect_problem(laptop, "rewritten", notifications=False)
+    assert problem["text"].endswith("not downloaded yet: model.pt")
+    assert laptop.status()["ready"]["state"] == "quiet"
+    with Server(laptop) as server:
+        assert server.call("overview")["headline"]["tone"] != "good"
+    apply_fix(laptop, problem["fixes"][0])
+    assert is_local(laptop, "model.pt") and laptop.status()["ready"]["state"] == "ready"
+    assert laptop.status()["rewritten_files"] == []
 
 
 def used_files_follow_changes(make):
