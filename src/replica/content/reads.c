@@ -522,8 +522,6 @@ void reads_note_hang_up(struct reads *r, const struct device_id *member, uint64_
 {
 	struct hang_up *entry = r->hang_ups;
 
-	if (r->is_offline) /* This device has ended the session. */
-		return;
 	for (struct hang_up *h = r->hang_ups; h < r->hang_ups + HANG_UPS_MAX; h++) {
 		if (device_equal(&h->member, member)) {
 			entry = h;
@@ -557,6 +555,7 @@ void reads_set_offline(struct reads *r, struct step *s, bool is_offline)
 	if (is_offline == r->is_offline)
 		return;
 	r->is_offline = is_offline;
+	/* A pause ends the sessions, which is no hang-up of their members. */
 	memset(r->hang_ups, 0, sizeof(r->hang_ups));
 	review_deadlines(r, s);
 }

@@ -613,6 +613,33 @@ static void test_an_open_or_a_command_fetches_a_rewritten_file(void **state)
 	pair_fini(&p);
 }
 
+/* Otherwise a large download needs most of an earlier version to be here. */
+static void test_a_rewritten_file_outlasts_its_last_local_version(void **state)
+{
+	struct event all_are_large = {
+		.kind = EV_POLICY,
+		.policy = {.working_set = {14 * DAY_MS, PLENTY, PLENTY, SIZE / 2},
+			   .rewritten = {SIZE * 5 / 2, false}}};
+	struct event collect = {.kind = EV_COLLECT, .collect.request.trust_clock = true};
+	struct event keep = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	assert_int_equal(pair_step(&p.a, &keep), ERR_OK);
+	limit_rewrites(&p, false);
+	reach_the_limit(&p, true);
+	assert_int_equal(pair_step(&p.b, &all_are_large), ERR_OK);
+	pass_seconds(&p, 120);
+	assert_int_equal(pair_step(&p.b, &collect), ERR_OK);
+	pass_seconds(&p, 10);
+	assert_false(save_arrives(&p, true));
+	pair_wait(&p, HOUR_MS * 1000 + SECOND_USEC);
+	pair_run(&p);
+	assert_true(is_local(&p.b, "f"));
+	pair_fini(&p);
+}
+
 static void test_a_pinned_file_has_no_limit(void **state)
 {
 	struct pair p;
@@ -674,6 +701,7 @@ int main(void)
 		cmocka_unit_test(test_each_reason_for_a_rewritten_file),
 		cmocka_unit_test(test_a_rewritten_file_waits_for_a_quiet_hour),
 		cmocka_unit_test(test_an_open_or_a_command_fetches_a_rewritten_file),
+		cmocka_unit_test(test_a_rewritten_file_outlasts_its_last_local_version),
 		cmocka_unit_test(test_a_pinned_file_has_no_limit),
 		cmocka_unit_test(test_saves_that_outrun_their_downloads_count),
 		cmocka_unit_test(test_a_run_of_directories_ends_with_a_pause),
