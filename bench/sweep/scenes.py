@@ -173,6 +173,7 @@ def read_version(page: Page) -> None:
 def use_link(page: Page) -> None:
     link = page.ask("link_create", "small/1.txt", seconds=3600)
     page.ask("link_list")
+    page.ask("link_resume", id=link["id"])
     page.ask("link_revoke", id=link["id"])
 
 
@@ -272,7 +273,7 @@ TREE = [
     request("page", "rules_get and rules_set", edit_rules),
     request("page", "an action", lambda page: page.ask("limit_get", folder=hexed("docs"))),
     *file_routes("phone", 6),
-    request("phone", "link_create, link_list and link_revoke", use_link),
+    request("phone", "link_create, link_list, link_resume and link_revoke", use_link),
     request("phone", "logout and login", log_out),
     job("a web --print --idle 1s"),
     query(f"ls -l {NOW}/small"), query(f"find {NOW}/ -size +9M", reference=FIND),

@@ -391,7 +391,8 @@ def resume_on_the_page(browser, server, a):
 
 @helper
 def on_a_phone(a, disk):
-    with Listener(a, "--uploads", "--links") as server, PoorLine(server) as line, Browser() as browser:
+    with (Listener(a, "--uploads", "--links") as server, PoorLine(server) as line,
+          Browser() as browser):
         link = a.json("link", a.dir, "--receive", "--limit", "3M")
         browser.resize(PHONE, 700)
         browser.open(line.url + route(link)[1:])

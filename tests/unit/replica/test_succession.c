@@ -117,9 +117,10 @@ static bool exists(struct side *s, const char *name)
 static void play(struct side *s, const char *script)
 {
 	static unsigned texts;
-	auto_free char *copy = strdup(script);
-	char *rest = copy, text[16];
+	char copy[128], *rest = copy, text[16];
 
+	assert_true(strlen(script) < sizeof(copy));
+	memcpy(copy, script, strlen(script) + 1);
 	for (char *word; (word = strsep(&rest, " ")); pair_wait(&p, 2000)) {
 		char *arrow = strchr(word, '>');
 
