@@ -6,7 +6,6 @@
  * daemon must not do: mounting, writing the configuration, and reading the user's files.
  */
 #include "bin/command_main.h"
-#include "base/cleanup.h"
 #include "cli/client/client.h"
 #include "cli/complete.h"
 #include "cli/dispatch.h"
@@ -80,15 +79,18 @@ static enum exits run(char *const *argv, int count, char **words, command_main_s
 
 int command_main(int argc, char **argv, command_main_server *server)
 {
-	auto_free char **words = (char **)calloc((size_t)argc + 1, sizeof(*words));
+	const size_t size = ((size_t)argc + 1) * sizeof(*argv);
+	char **copy = (char **)malloc(size);
 
 	crash_init();
 	rand_init();
 	report_level(REPORT_WARN);
 	client_set_starter(service_start);
-	if (!words)
+	if (!copy)
 		return (int)output_finish(client_fail(EXIT_FAILED, "out of memory"));
-	for (int i = 1; i < argc; i++)
-		words[i - 1] = argv[i];
-	return (int)output_finish(run(argv, argc - 1, words, server));
+	memcpy((void *)copy, (const void *)argv, size);
+	const enum exits x = output_finish(run(argv, argc - 1, copy + 1, server));
+
+	free((void *)copy);
+	return (int)x;
 }

@@ -29,7 +29,7 @@ enum { NM_METERED_YES = 1, NM_METERED_GUESS_YES = 3 }; /* enum NMMetered of its 
 	X(message_new_method_call) X(message_read) X(message_set_auto_start) X(message_unref) \
 	X(open_system) X(process)
 /* clang-format on */
-#define MEMBER(name) typeof(sd_bus_##name) *name;
+#define MEMBER(name) typeof(sd_bus_##name) *(name);
 #define LOOK_UP(name) is_complete &= (sd.name = dlsym(library, "sd_bus_" #name)) != nullptr;
 
 /* The functions sd_bus_*(), once load_library() has succeeded. */
