@@ -105,14 +105,12 @@ static void end_program(struct simnode *n)
 /* The result is valid until the next call. */
 static struct claim *own_claim(const struct simnode *n)
 {
-	static struct claim c;
+	static struct claim c = {.is_command = true, .is_mine = true, .path = "queue.lock"};
 
-	c = (struct claim){.device = n->config.device.pub,
-			   .id = n->claiming.id,
-			   .is_command = true,
-			   .is_mine = true,
-			   .dir = INODE_ROOT,
-			   .path = "queue.lock"};
+	c.device = n->config.device.pub;
+	c.id = n->claiming.id;
+	c.dir = INODE_ROOT;
+	c.is_held = false;
 	return &c;
 }
 
