@@ -146,6 +146,23 @@ static enum err new_item(struct purge_plan *p, struct inode_id inode, struct pur
 	return map_put(p->positions, ids_key(key, inode), BYTES_OF(position));
 }
 
+/* Return true if a name describes an item better than its path.  An uploaded or adopted file has an
+ * internal name first. */
+static bool is_better_name(const struct purge_item *item, const struct purge_item *found,
+			   struct bytes name)
+{
+	const struct bytes internal = bytes_text(NAME_UNNAMED_PREFIX);
+
+	if (!item->path)
+		return true;
+	if (found->state != item->state)
+		return found->state > item->state;
+	const char *slash = strrchr(item->path, '/');
+
+	return bytes_prefix(bytes_text(slash ? slash + 1 : item->path), internal) &&
+	       !bytes_prefix(name, internal);
+}
+
 /* Add what was found at a name.  found->path is the directory's. */
 static enum err add_item(struct purge_plan *p, const struct purge_item *found, struct bytes name)
 {
@@ -154,7 +171,7 @@ static enum err add_item(struct purge_plan *p, const struct purge_item *found, s
 
 	if (e)
 		return e;
-	if (!item->path || found->state > item->state) {
+	if (is_better_name(item, found, name)) {
 		free(item->path);
 		item->path = join(found->path, name);
 		item->state = found->state;

@@ -251,11 +251,11 @@ def describes_files_that_have_an_internal_name(make):
     save_without_name(".", MARK, "top")
     os.unlink(a.path("top"))
     text = a.run("purge", a.path("d"), "--dry-run")
-    assert "  a former or temporary file in d/ (deleted): 1 version, 15 bytes" in text, text
+    assert "  d/file (exists): 1 earlier version, 15 bytes" in text, text
     assert ".unnamed" not in text and "  a former or temporary file in ./ (history)" in text, text
     assert purge(a, ".", "--dry-run")["versions"] == 2
     text = a.run("purge", a.dir, "--yes")
-    assert ".unnamed" not in text and "file in ./ (deleted): 1 version" in text, text
+    assert ".unnamed" not in text and "  new (deleted): 1 version" in text, text
     check_no_traces(search, a)
 
 

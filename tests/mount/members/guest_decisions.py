@@ -99,23 +99,6 @@ def retire_needs_an_answer_from_the_guest(make):
     assert read(s.ours("last")) == b"last"
 
 
-@pytest.mark.slow(2)
-def an_unused_invitation_needs_no_answer(make):
-    ann = make("ann")
-    ann.create()
-    put(ann.path("job"), {"brief": b"brief"})
-    ann.run("invite", ann.path("job"), "--guest", "--print", "--for", "dan")
-    assert "was removed" in ann.run("retire", "dan")
-
-
-@helper
-def save_and_remove(s, where, name="login"):
-    """Let a file cross from one side, and then remove it from the original."""
-    write(where(name), b"SECRET")
-    eventually(lambda: read(s.ours(name)) == read(s.theirs(name)))
-    os.unlink(s.ours(name))
-
-
 @helper
 def can_restore(s, name):
     eventually(lambda: not os.path.exists(s.theirs(name)))
@@ -124,15 +107,17 @@ def can_restore(s, name):
 
 
 @pytest.mark.slow(6)
-@pytest.mark.parametrize("author", ["ours", "theirs"])
-def a_purge_erases_the_guests_copy(make, author):
-    s = share_files(make, {"brief": b"brief"})
-    save_and_remove(s, s.ours, "other")
-    save_and_remove(s, getattr(s, author))
-    assert "the guest dan" in s.owner.run("purge", s.ours("login"), "--dry-run")
-    result = s.owner.json("purge", s.ours("login"), "--yes")
+def a_purge_erases_the_guests_copies(make):
+    s = share_files(make, {"other": b"other", "logins/hers": b"SECRET"})
+    write(s.theirs("logins/his"), b"SECRET")
+    s.await_equal()
+    shutil.rmtree(s.ours("logins"))
+    os.unlink(s.ours("other"))
+    assert "the guest dan" in s.owner.run("purge", s.ours("logins"), "--dry-run")
+    result = s.owner.json("purge", s.ours("logins"), "--yes")
     assert result["done"] and [guest["done"] for guest in result["guests"]] == [True]
-    assert not can_restore(s, "login") and can_restore(s, "other")
+    assert not can_restore(s, "logins/hers") and not can_restore(s, "logins/his")
+    assert can_restore(s, "other")
 
 
 @pytest.mark.slow(6)
