@@ -147,6 +147,7 @@ def stuck_and_held_paths_are_named(make):
         nas.run("keep", "docs", "none")
         nas.run("evict", s.ours("unseen"))
         cat.go_offline()
+        nas.stop_awaiting()
         os.kill(s.pid(), signal.SIGCONT)
         eventually(lambda: guest_problems(fred)["guest_stuck"].endswith(": both and 1 more"))
         told = json.dumps(fred.json("status"))
