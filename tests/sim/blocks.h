@@ -14,6 +14,7 @@ struct block {
 	/* For needed.c: */
 	uint64_t dropped_at; /* w->steps when it was last dropped without another copy */
 	uint64_t lost_at; /* the same, but not counting copies that a helper had not promised */
+	uint64_t first_lost_usec; /* w->now when that first happened, or 0 */
 	uint64_t author_freed_at; /* w->steps when its author first freed it, or 0 */
 	uint32_t dropped_by;
 	uint32_t excused; /* EXCUSE_BIT() of each reason why no collector could know of a need */

@@ -5,6 +5,8 @@
  * The check knows only what each user saw when saving, the true time, and the blocks on each disk.
  * Once the death of a device can have been noticed, no device deletes the last living copy of a
  * block of a version that only the dead device replaced, if it did so in its last three days.
+ * A block whose last copy was deleted before that is gone, even if a power failure undoes the
+ * deletion.
  * A device whose power failed before it had synced the version's record does not know the version.
  * A full keeper may release its holds; tests/unit/replica/retention/test_holds.c checks when.
  */
@@ -94,6 +96,11 @@ static bool must_stay(const struct world *w, const struct replaced *r, uint64_t 
 	return !r->is_shared && !is_living(by, notice_usec) && r->at + LAST_DAYS_USEC > by->died_at;
 }
 
+static bool was_gone_before(const struct block *block, uint64_t usec)
+{
+	return block->first_lost_usec && block->first_lost_usec < usec;
+}
+
 static void judge(struct simnode *n, struct replaced *r, uint64_t notice_usec)
 {
 	const uint64_t before = r->on[n->no].life == n->life ? r->on[n->no].blocks : 0;
@@ -102,6 +109,8 @@ static void judge(struct simnode *n, struct replaced *r, uint64_t notice_usec)
 	if (n->node && !log_applied_dot(n->node->log, r->version))
 		return;
 	for (uint32_t k = 0; k < MIN(r->blocks->count, BLOCKS_MAX); k++) {
+		if (was_gone_before(r->blocks->at[k], n->w->nodes[r->node].died_at + notice_usec))
+			continue;
 		if (has_block(n, r->blocks->at[k]))
 			now |= UINT64_C(1) << k;
 		else if (before >> k & 1 && !has_living_copy(n->w, r->blocks->at[k], notice_usec))

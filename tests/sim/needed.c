@@ -238,6 +238,8 @@ static void note_loss(struct simnode *n, struct block *block)
 {
 	block->dropped_by = n->no;
 	block->lost_at = n->w->steps;
+	if (!block->first_lost_usec)
+		block->first_lost_usec = n->w->now;
 	block->lost = n->w->needed->any_lost = true;
 }
 
