@@ -158,6 +158,80 @@ static void report_passwords(const json_t *folders, const json_t *gateways)
 	}
 }
 
+/* ---- logins ---- */
+
+#define UNNAMED_RULE                                                                               \
+	"The login of somebody without a name ends when any computer without a person's name is "  \
+	"revoked."
+
+/* Return true if a revocation has ended a login although the device may have been somebody else's
+ * (G7).  The login's holder does not expect that. */
+static bool has_ended_in_doubt(const json_t *login, enum gateway_login_state state)
+{
+	if (state != LOGIN_REVOKED || !field_flag(login, "owns_unlabelled"))
+		return false;
+	return !field_is(login, "revoked", field_text(login, "name"));
+}
+
+static bool has_successor(const json_t *logins, size_t index)
+{
+	const char *name = field_text(json_array_get(logins, index), "name");
+
+	for (size_t i = index + 1; i < json_array_size(logins); i++)
+		if (field_is(json_array_get(logins, i), "name", name))
+			return true;
+	return false;
+}
+
+static void report_login(json_t *problems, const json_t *login)
+{
+	json_t *p = problem_add(problems, PROBLEM_LOGIN_ENDED,
+				"the phone login of %s has ended, because %s was revoked",
+				field_text(login, "name"), field_text(login, "revoked"));
+
+	problem_explain(p, "Its links have ended too. " UNNAMED_RULE);
+	problem_fix(p, "To log in again", "peerfs web login %s",
+		    output_quote(field_text(login, "name")));
+	problem_fix(p, "If it is no longer needed", "peerfs web login --revoke %.*s",
+		    GATEWAY_LOGIN_SHORT_ID_LEN, field_text(login, "id"));
+}
+
+static bool is_served(const json_t *gateways, const json_t *folder)
+{
+	for (size_t i = 0; i < json_array_size(gateways); i++)
+		if (gateway_list_serves(json_array_get(gateways, i), field_text(folder, "name")))
+			return true;
+	return false;
+}
+
+/* Name the logins that another computer's revocation has ended, until each is replaced. */
+static void report_logins(const json_t *folders, const json_t *gateways)
+{
+	struct hash key;
+
+	if (!json_array_size(gateways) || !web_state_own_key(&key))
+		return;
+	json_auto_t *logins = gateway_login_list(&key), *standing = nullptr;
+	json_t *login, *folder;
+	size_t i, k;
+
+	json_array_foreach(logins, i, login)
+	{
+		json_auto_t *roles = json_object();
+
+		if (!field_flag(login, "owns_unlabelled") || has_successor(logins, i))
+			continue;
+		standing = standing ? standing : locate_ask_daemon(GATEWAY_FACTS_METHOD);
+		if (!has_ended_in_doubt(login, gateway_login_judge(&key, login, standing, roles)))
+			continue;
+		json_array_foreach(folders, k, folder)
+		{
+			if (is_served(gateways, folder))
+				report_login(json_object_get(folder, "problems"), login);
+		}
+	}
+}
+
 /* ---- commands ---- */
 
 /* Each login is named once, because its record is removed. */
@@ -183,6 +257,9 @@ static void report_ended_logins(void)
 		output_say("The login %.*s of %s at the gateway has ended, and so have its links.",
 			   GATEWAY_LOGIN_SHORT_ID_LEN, field_text(login, "id"),
 			   field_text(login, "name"));
+		if (has_ended_in_doubt(login, state))
+			output_say(UNNAMED_RULE " To log in again, run: peerfs web login %s",
+				   output_quote(field_text(login, "name")));
 		(void)gateway_login_end(&key, field_text(login, "id"));
 	}
 }
@@ -212,9 +289,9 @@ static void report_other_gateways(int64_t began_ms)
 	{
 		if (!may_end_password_elsewhere(folder, baseline))
 			continue;
-		output_say(
-			"If another computer is a gateway for phones, its shared password ends "
-			"when it hears of this. To set a new one, run there: peerfs web password");
+		output_say("If another computer is a gateway for phones, its shared password ends "
+			   "when it hears of this, and so do the logins that may be this person's. "
+			   "To set a new password, run there: peerfs web password");
 		return;
 	}
 }
@@ -248,6 +325,7 @@ void gateway_status_diagnose(const json_t *folders)
 	const json_t *first = json_array_get(all, 0);
 
 	report_passwords(folders, all);
+	report_logins(folders, all);
 	if (gateway_switch_is_on() &&
 	    !(field_flag(first, "lasting") && field_flag(first, "running")))
 		report_stopped_gateway(folders);

@@ -241,6 +241,11 @@ def what_ends_the_password(make):
     assert text.count("peerfs web password") == 1 and f"login {phone.token[:8]} of temp" in text
     assert gateway.folders() is None and phone.folders() is None
 
+    join(make, nas, "nameless").stop()
+    phone = gateway.phone()
+    assert "To log in again, run: peerfs web login nas" in nas.run("revoke", "nameless")
+    assert phone.folders() is None and "login_ended" not in problems(nas)
+
 
 @pytest.mark.slow(3)
 def a_recovery_counts_as_a_revocation(make):
@@ -257,6 +262,11 @@ def a_recovery_counts_as_a_revocation(make):
               "stolen", typed=paper)
     eventually(lambda: gateway.folders() is None)
     assert phone.folders() is None
+    ended = expect_problem(nas, "login_ended", notifications=False)
+    assert ended["text"] == "the phone login of nas has ended, because stolen was revoked"
+    assert ended["fixes"][0]["command"] == "peerfs web login nas"
+    phone = gateway.phone("nas")
+    assert phone.folders() and "login_ended" not in problems(nas)
 
 
 @pytest.mark.slow(3)
