@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 constexpr size_t PART_BYTES = 256 << 10;
+constexpr uint64_t RANGES_FROM_BYTES = 1 << 20; /* A smaller file has only a few chunks. */
 constexpr uint64_t READ_BYTES_MAX = 256 << 20; /* git's index of two million files */
 
 json_t *exchange_daemon_id(uint64_t inc, uint64_t op)
@@ -129,31 +130,72 @@ enum exchange_answer exchange_daemon_is_equal(struct exchange_daemon *d, struct 
 	return answer;
 }
 
-/* Request an upload.  Returns the socket for its contents, or -1 if it is not admitted. */
-static int begin_upload(struct exchange_daemon *d, uint64_t size, json_t *take_parameters)
+void exchange_daemon_offer_ranges(struct exchange_daemon *d, struct exchange_file file,
+				  const struct exchange_entry *earlier, json_t *parameters)
 {
-	uint8_t admission;
+	char unused[EXCHANGE_WHY];
+
+	if (earlier->type != EXCHANGE_FILE || exchange_tree_is_unsaved(earlier))
+		return;
+	if (MIN(earlier->size, file.entry->size) < RANGES_FROM_BYTES)
+		return;
+	json_t *request = version_of(file);
+
+	field_set(request, "earlier", version_of((struct exchange_file){file.folder, earlier}));
+	json_auto_t *answer = exchange_daemon_ask(d, "file_diff", request, unused);
+
+	if (answer)
+		(void)json_object_set(parameters, "ranges", json_object_get(answer, "ranges"));
+}
+
+/* Request an upload.  Returns the socket for its contents, or -1 if it is not admitted. */
+static int begin_upload(struct exchange_daemon *d, uint64_t size, json_t *take_parameters,
+			bool *ret_takes_ranges)
+{
+	uint8_t admission = 0;
 
 	field_set_number(take_parameters, "size", size);
 	const int fd = request_stream(d, &d->first, "upload", take_parameters);
 
-	if (receive_all(fd, &admission, 1))
+	const bool is_admitted = receive_all(fd, &admission, 1);
+
+	*ret_takes_ranges = admission == 1;
+	if (is_admitted)
 		return fd;
 	fdio_cleanup(&fd);
 	return -1;
 }
 
-/* The daemon writes the version straight into the socket from which it reads the upload. */
+/* Let the daemon write ranges of a version straight into the socket of an upload. */
+static void send_ranges(struct exchange_daemon *d, struct exchange_file file, const json_t *ranges,
+			int fd, char why[EXCHANGE_WHY])
+{
+	for (size_t i = 0; i < json_array_size(ranges); i++) {
+		const json_t *range = json_array_get(ranges, i);
+		json_t *request = version_of(file);
+
+		field_set(request, "offset", json_incref(json_array_get(range, 0)));
+		field_set(request, "length", json_incref(json_array_get(range, 1)));
+		d->is_lost |= ctl_request(&d->second, "past_read", request, fd) != ERR_OK;
+		json_auto_t *answer = receive(d, &d->second, why);
+
+		if (!answer)
+			return;
+	}
+}
+
 json_t *exchange_daemon_copy(struct exchange_daemon *d, struct exchange_file file,
 			     json_t *take_parameters, char why[EXCHANGE_WHY])
 {
-	auto_fd fd = begin_upload(d, file.entry->size, take_parameters);
+	json_auto_t *changed = json_incref(json_object_get(take_parameters, "ranges"));
+	json_auto_t *all =
+		exchange_tree_need(json_pack("[[i, I]]", 0, (json_int_t)file.entry->size));
+	bool takes_ranges;
+	auto_fd fd = begin_upload(d, file.entry->size, take_parameters, &takes_ranges);
 	char read_error[EXCHANGE_WHY] = "", unread;
 
-	if (fd >= 0 && file.entry->size) {
-		d->is_lost |= ctl_request(&d->second, "past_read", version_of(file), fd) != ERR_OK;
-		json_decref(receive(d, &d->second, read_error));
-	}
+	if (fd >= 0 && file.entry->size)
+		send_ranges(d, file, takes_ranges ? changed : all, fd, read_error);
 	/* If the upload has failed first, that is why the read has failed. */
 	const bool has_upload_ended = recv(fd, &unread, 1, MSG_DONTWAIT) == 0 || errno != EAGAIN;
 
@@ -168,7 +210,7 @@ json_t *exchange_daemon_copy(struct exchange_daemon *d, struct exchange_file fil
 json_t *exchange_daemon_write(struct exchange_daemon *d, struct bytes text, json_t *take_parameters,
 			      char why[EXCHANGE_WHY])
 {
-	auto_fd fd = begin_upload(d, text.len, take_parameters);
+	auto_fd fd = begin_upload(d, text.len, take_parameters, &(bool){});
 
 	(void)send(fd, text.at, text.len, MSG_NOSIGNAL);
 	(void)shutdown(fd, SHUT_WR);

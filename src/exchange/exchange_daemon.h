@@ -36,6 +36,11 @@ bool exchange_daemon_read(struct exchange_daemon *d, struct exchange_file file, 
 enum exchange_answer exchange_daemon_is_equal(struct exchange_daemon *d, struct exchange_file a,
 					      struct exchange_file b, char why[EXCHANGE_WHY]);
 
+/* Add the ranges in which a large file differs from an earlier version to the parameters of an
+ * upload, which replaces those earlier contents.  Nothing is added if they cannot be found. */
+void exchange_daemon_offer_ranges(struct exchange_daemon *d, struct exchange_file file,
+				  const struct exchange_entry *earlier, json_t *parameters);
+
 /* Call "upload" with the contents of a file, or with a text.  They return the answer, or NULL. */
 json_t *exchange_daemon_copy(struct exchange_daemon *d, struct exchange_file file,
 			     json_t *take_parameters, char why[EXCHANGE_WHY]);

@@ -39,6 +39,7 @@ static struct exchange_entry entry_in(const json_t *o)
 {
 	const struct inode_id version = exchange_daemon_parse_id(field_text(o, "version"));
 	struct exchange_entry e = {.type = EXCHANGE_OTHER,
+				   .is_edited = field_flag(o, "edited"),
 				   .mode = (uint16_t)(field_number(o, "mode") & 0777),
 				   .id = exchange_daemon_parse_id(field_text(o, "id")),
 				   .file = exchange_daemon_parse_id(field_text(o, "inode")),

@@ -18,7 +18,7 @@ bool exchange_plan_is_unchanged(const struct exchange_entry *entry,
 	if (!exchange_tree_is_unsaved(base))
 		return dot_compare(entry->version, base->version) == 0;
 	/* The exchange has written the file, and has not seen its version yet. */
-	if (!inode_equal(entry->id, base->id))
+	if (!inode_equal(entry->id, base->id) || entry->is_edited)
 		return false;
 	return exchange_tree_is_unsaved(entry) ||
 	       (entry->size == base->size && entry->mtime_ns == base->mtime_ns);
@@ -236,6 +236,8 @@ static struct exchange_action replace(const struct facts *f, enum exchange_side 
 		a.source.mode = a.target.mode;
 		a.base.side[to].mode = f->base.side[to].mode;
 	}
+	a.earlier = f->base.side[by];
+	a.earlier.file = a.earlier.id;
 	a.continues = inode_equal(a.source.id, f->base.side[by].id);
 	/* A restore gives the same contents a new version. */
 	a.compares =

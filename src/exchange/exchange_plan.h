@@ -54,6 +54,8 @@ struct exchange_action {
 	struct bytes was; /* if it is not empty, the base moves from there to path */
 	struct exchange_entry source; /* with the mode and the time that the target is to get */
 	struct exchange_entry target; /* the entry that is changed; it must still have its stamp */
+	/* The version on the source's side that has the target's contents; or absent. */
+	struct exchange_entry earlier;
 	bool continues; /* the replacement repeats an edit in place */
 	bool compares; /* do nothing if the two files turn out to have the same contents */
 	bool compares_base; /* first find out whether our file has only been written again */

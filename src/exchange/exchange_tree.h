@@ -33,6 +33,7 @@ enum exchange_type : uint8_t {
 struct exchange_entry {
 	enum exchange_type type;
 	bool is_conflict; /* "conflicts" lists the file, whose name is that of a copy */
+	bool is_edited; /* the version of a file is not its first */
 	bool is_ignored_there; /* the other side's folder has refused the name */
 	bool holds_ignored; /* it is a directory with entries that its folder ignores */
 	uint16_t mode;

@@ -77,6 +77,10 @@ static json_t *copy_file(const struct job *j)
 	field_set_flag(o, "continues", a->continues);
 	field_set_number(o, "mode", a->source.mode);
 	field_set_signed(o, "mtime_ns", a->source.mtime_ns);
+	if (replaces)
+		exchange_daemon_offer_ranges(j->to->daemon,
+					     (struct exchange_file){j->from->name, &a->source},
+					     &a->earlier, o);
 	return exchange_daemon_copy(j->to->daemon,
 				    (struct exchange_file){j->from->name, &a->source},
 				    with_author(j, o), j->why);

@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/replica/own_changes.c src/replica/own_changes.h \
 	src/replica/log_clocks.c src/replica/log_clocks.h \
 	src/replica/stored_for.c src/replica/stored_for.h \
+	src/replica/version_diff.c src/replica/version_diff.h \
 	src/replica/root_attrs.c src/replica/root_attrs.h \
 	src/replica/node_parts.c src/replica/node_parts.h \
 	src/replica/node_events.c src/replica/node_events.h \

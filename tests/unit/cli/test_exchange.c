@@ -741,6 +741,18 @@ static void test_table(void **)
 	assert_int_equal(wrong, 0);
 }
 
+/* Some programs keep a file's time.  Later copies would send ranges for the wrong contents. */
+static void test_edit_of_a_fresh_copy_is_a_change(void **)
+{
+	const struct exchange_entry base = {EXCHANGE_FILE, .id = {1, 1}, .size = 9, .mtime_ns = 5};
+	struct exchange_entry entry = base;
+
+	entry.version = (struct dot){1, 2};
+	assert_true(exchange_plan_is_unchanged(&entry, &base));
+	entry.is_edited = true;
+	assert_false(exchange_plan_is_unchanged(&entry, &base));
+}
+
 static void test_closed_side(void **)
 {
 	begin(0);
@@ -1459,6 +1471,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_table),
+		cmocka_unit_test(test_edit_of_a_fresh_copy_is_a_change),
 		cmocka_unit_test(test_closed_side),
 		cmocka_unit_test(test_his_rules_cross_first),
 		cmocka_unit_test(test_rules_are_kept_first),

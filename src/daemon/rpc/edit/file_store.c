@@ -30,6 +30,7 @@
 #include "codec/sqlite.h"
 #include "daemon/rpc/cancel.h"
 #include "daemon/rpc/edit/edit.h"
+#include "daemon/rpc/edit/file_patch.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/history/version_request.h"
@@ -279,9 +280,10 @@ static enum exits on_upload_check(struct asked *a)
 	return end_upload(a, &u, e);
 }
 
-static enum err admit(const struct asked *a)
+static enum err admit(const struct asked *a, bool takes_ranges)
 {
-	return send(a->fd, "", 1, MSG_DONTWAIT) == 1 ? ERR_OK : fail(ERR_CLOSED);
+	return send(a->fd, &(uint8_t){takes_ranges}, 1, MSG_DONTWAIT) == 1 ? ERR_OK
+									   : fail(ERR_CLOSED);
 }
 
 /* Wait for some bytes, and return their number, or 0 after an interruption. */
@@ -515,8 +517,22 @@ static bool find_mtime(const struct asked *a, int64_t *ret_ns)
 	return ms && !ckd_mul(ret_ns, ms, 1000000);
 }
 
+static enum err write_range(struct upload *u, struct span range, char checksum[SHA256_HEX_SIZE])
+{
+	enum err e = ERR_OK;
+
+	for (uint64_t done = 0; !e && done < range.len; done += PART_BYTES) {
+		const struct span part = {range.off + done, MIN(range.len - done, PART_BYTES)};
+
+		(void)host_pace(u->edit.host, part.len);
+		e = take_part(u, part, checksum);
+		e = e ? e : write_part(u, part);
+	}
+	return e;
+}
+
 /* Write the contents, which come from the partial upload if there is one. */
-static enum err fill(struct upload *u)
+static enum err fill(struct upload *u, bool takes_ranges)
 {
 	struct asked *a = u->edit.a;
 	struct host *h = u->edit.host;
@@ -525,16 +541,13 @@ static enum err fill(struct upload *u)
 			     .setattr = {.inode = u->inode, .file = u->file, .set_mtime = true}};
 	const bool has_partial = u->partial.is_used;
 	char checksum[SHA256_HEX_SIZE] = "";
-	enum err e = has_partial ? choose_shrinking(u) : admit(a);
+	enum err e = has_partial ? choose_shrinking(u) : admit(a, takes_ranges);
 
 	memset(checksum, '0', sizeof(checksum) - 1);
-	for (uint64_t off = 0; !e && off < u->size; off += PART_BYTES) {
-		const struct span range = {off, MIN(u->size - off, PART_BYTES)};
-
-		(void)host_pace(h, range.len);
-		e = take_part(u, range, checksum);
-		e = e ? e : write_part(u, range);
-	}
+	if (!e && !takes_ranges)
+		e = write_range(u, (struct span){0, u->size}, checksum);
+	for (size_t i = 0; !e && takes_ranges && file_patch_range(a, i).len; i++)
+		e = write_range(u, file_patch_range(a, i), checksum);
 	if (!e && has_partial)
 		e = verify_partial(u, checksum);
 	if (e && e != ERR_AGAIN) /* Another attempt with these bytes would fail again. */
@@ -720,7 +733,9 @@ static enum err store(struct upload *u)
 		return e;
 	u->inode = ev.make.inode;
 	u->file = ev.make.file;
-	e = fill(u);
+	e = file_patch_begin(&u->edit, u->file, u->size);
+	if (!e || e == ERR_NOTSUP)
+		e = fill(u, !e);
 	e = e ? e : give_name(u);
 	const enum err release_error = host_release(u->edit.host, u->file, true);
 
@@ -742,7 +757,7 @@ static enum err receive(struct upload *u)
 		return edit_refuse(a, ERR_AGAIN, INTERRUPTED);
 	e = edit_make_parents(&u->edit);
 	if (!e && u->partial.is_used) {
-		e = admit(a);
+		e = admit(a, false);
 		e = e ? e : complete_partial(u);
 	}
 	return e ? e : store(u);

@@ -9,6 +9,7 @@
 #include "base/room.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/edit/edit_mark.h"
+#include "daemon/rpc/edit/file_patch.h"
 #include "daemon/rpc/edit/guest_follow.h"
 #include "daemon/rpc/edit/guest_publish.h"
 #include "daemon/rpc/edit/tree_feed.h"
@@ -403,6 +404,7 @@ const struct method tidy_methods[] = {
 	{"rename", BY_PATH | AT_ONCE, on_rename, KEEPS_DATA},
 	{"delete", BY_PATH | AFTER_SAVES, on_delete, KEEPS_DATA},
 	{"put_back", BY_PATH | AFTER_SAVES, on_put_back, KEEPS_DATA},
+	{"file_diff", BY_PATH | AT_ONCE, file_patch_diff, KEEPS_DATA},
 	{"tree_feed", BY_NAME | AT_ONCE, tree_feed_changes, KEEPS_DATA},
 	{"tree_list", BY_NAME | WITH_PATH | AT_ONCE, tree_feed_list, KEEPS_DATA},
 	{"guest_follow", BY_PATH | AT_ONCE, guest_follow_answer, KEEPS_DATA},

@@ -74,11 +74,15 @@ static bool is_full(const struct reply *r)
 
 static void add_saved(struct view *v, struct inode_id file, struct dot version, json_t *o)
 {
-	struct past_version found;
+	struct past_version found, earlier = {};
 
 	if (!version.inc || past_content(v, file, version, &found))
 		return;
 	field_set_number(o, "saved", found.t);
+	/* Without an earlier version, this finds the same one. */
+	if (!past_version(v, file, past_just_before(found.t), &earlier) && earlier.t < found.t)
+		field_set_flag(o, "edited", true);
+	past_version_fini(&earlier);
 	past_version_fini(&found);
 }
 
@@ -257,23 +261,26 @@ static void add_mass_change(struct asked *a, struct node *n)
 /* Return true if the tree has all changes of a connected member, or if there is no other member. */
 static bool has_caught_up(struct node *n)
 {
-	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	struct node_counts counts;
-	bool has_other = false;
+	bool has_other = false, has_heard = false;
 
 	node_counts(n, &counts);
-	if (!members || counts.waiting_bundles || !node_settled(n))
+	if (counts.waiting_bundles || !node_settled(n))
+		return false;
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+
+	if (!members)
 		return false;
 	const uint32_t count = node_members(n, members, MEMBERS_MAX);
 
 	for (const struct node_member *m = members; m < members + count; m++) {
 		if (m->self || m->sheet || m->role == ROLE_NONE)
 			continue;
-		if (m->heard)
-			return true;
+		has_heard |= m->heard;
 		has_other = true;
 	}
-	return !has_other;
+	free(members);
+	return has_heard || !has_other;
 }
 
 /* Describe the root's hidden attributes that concern a client. */

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * file_patch.h - replace a file by an upload of only the ranges that have changed
+ *
+ * The new file starts with the chunks of the one that it replaces, and has no name until it is
+ * complete, like any upload.  "file_diff" finds the ranges, usually in another folder.
+ */
+#ifndef PEERFS_FILE_PATCH_H
+#define PEERFS_FILE_PATCH_H
+
+#include "daemon/rpc/edit/edit.h"
+
+/* Answer the control method "file_diff". */
+enum exits file_patch_diff(struct asked *a);
+
+/* Give an open, empty file the contents that an upload with "ranges" replaces, up to its size.
+ * Returns ERR_NOTSUP if the upload must bring all bytes. */
+enum err file_patch_begin(const struct edit *edit, uint64_t file, uint64_t size) MUST_USE;
+
+/* Return a range of that upload, or an empty one after the last. */
+struct span file_patch_range(const struct asked *a, size_t index);
+
+#endif
