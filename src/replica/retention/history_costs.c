@@ -20,6 +20,10 @@
 constexpr uint64_t HOPS_PER_INODE = 64;
 constexpr uint32_t HOPS_MIN = 10'000;
 
+/* Beyond so many inodes, only large versions count, so that the memory stays small. */
+constexpr size_t INODES_MAX = 1 << 16;
+constexpr uint64_t LARGE_BYTES = 1 << 20;
+
 enum phase { MERGE, RANK, NAME, ENDED };
 
 struct sum {
@@ -94,6 +98,8 @@ enum err history_costs_add(struct history_costs *c, struct inode_id inode, uint6
 			   uint64_t versions)
 {
 	assert(c->phase == MERGE);
+	if (map_count(c->inodes) >= INODES_MAX && bytes < LARGE_BYTES)
+		return ERR_OK;
 	c->hops_left += HOPS_PER_INODE;
 	return add_to(c->inodes, inode, (struct sum){bytes, versions});
 }
