@@ -42,6 +42,7 @@
 #include "replica/retention/anticipated.h"
 #include "replica/retention/cache.h"
 #include "replica/retention/departure.h"
+#include "replica/retention/early_thinning.h"
 #include "replica/tree/history/history_purge.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/alerts.h"
@@ -918,8 +919,11 @@ static enum err end_round(struct node *n)
 	const struct job *job = &n->collect->job;
 
 	take_result(n);
+	/* A stopped keeper may lack the nodes of the very files that it must make room for. */
+	const bool could_thin = job->config.early && job->config.early->count && job->wants_count;
 	/* An expired version that stays keeps its blocks on helpers, even if none is here. */
-	const bool needs_nodes = job->result.bytes[COLLECT_UNREAD] || job->result.delays_purge ||
+	const bool needs_nodes = could_thin || job->result.bytes[COLLECT_UNREAD] ||
+				 job->result.delays_purge ||
 				 (job->result.has_predecessors && job->wants_count);
 
 	/* Somebody who needs space does not wait for the network.  A later round fetches. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_full_history.c - a job's checkpoints fill a disk.  A is the NAS, and B the workstation. */
 #include "codec/features.h"
+#include "codec/manifest.h"
 #include "codec/thinning_wire.h"
 #include "pair.h"
 #include "replica/node_impl.h"
@@ -23,7 +24,7 @@ constexpr uint32_t FILE_BYTES = PAIR_CHUNK;
 constexpr uint64_t KEEP_FREE = UINT64_C(1) << 30;
 constexpr uint64_t ROOMY = 100 * KEEP_FREE;
 constexpr uint64_t OLD_FEATURES = FEATURES_ANNOUNCED & ~FEATURE_THINNING;
-constexpr uint32_t SAVES_MAX = 24;
+constexpr uint32_t SAVES_MAX = 30;
 
 enum way { IN_PLACE, BY_RENAME, WAYS };
 
@@ -223,6 +224,21 @@ static void test_nothing_goes_unless_that_is_enough(void **)
 		expect(nas, needed == 5 ? ".....###########" : "################");
 		end();
 	}
+}
+
+static void test_the_manifest_nodes_of_the_waiting_files_are_fetched_first(void **)
+{
+	static uint8_t thesis[(MANIFEST_ROOT_MAX + 1) * FILE_BYTES];
+
+	(void)begin(0);
+	save(BY_RENAME, SAVES_MAX);
+	for (size_t at = 0; at < sizeof(thesis); at += FILE_BYTES)
+		memcpy(thesis + at, fresh().at, FILE_BYTES);
+	set_free_space(nas, KEEP_FREE);
+	(void)pair_put(workstation, "thesis", BYTES_OF(thesis));
+	pass(2 * MINUTE_MS);
+	expect(nas, "...................###########");
+	end();
 }
 
 static void test_the_last_version_of_an_hour_goes_last_and_midnight_stays(void **)
@@ -477,6 +493,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_as_much_goes_as_is_needed_and_a_new_index_agrees),
 		cmocka_unit_test(test_nothing_goes_unless_that_is_enough),
+		cmocka_unit_test(test_the_manifest_nodes_of_the_waiting_files_are_fetched_first),
 		cmocka_unit_test(test_the_last_version_of_an_hour_goes_last_and_midnight_stays),
 		cmocka_unit_test(test_deletions_and_overwrites_of_another_device_stay),
 		cmocka_unit_test(test_what_may_have_reached_an_absent_member_stays),
