@@ -110,8 +110,10 @@ static bool may_be_creation(struct view *v, const struct changes_event *event)
 	const enum err e =
 		past_version(v, event->inode, past_just_before(event->stamp.t), &earlier);
 
+	const bool is_first = e ? e == ERR_NOENT : earlier.t >= event->stamp.t; /* It stands in. */
+
 	past_version_fini(&earlier);
-	return e == ERR_NOENT;
+	return is_first;
 }
 
 struct stored_for stored_for_change(struct node *n, const struct changes_event *event)
