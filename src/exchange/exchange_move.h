@@ -7,7 +7,8 @@
  * one step toward that state.  It changes nothing, and makes no system call.
  *
  * M1  If both sides have moved an entry, our side wins, and the guest is told.
- * M2  His move of a directory never takes a path out of our ignore rules, or into a release.
+ * M2  His move of a directory never takes a path out of our ignore rules, or into a release or
+ *     another share.
  * M3  A directory of ours with private entries moves as a whole, or not at all.
  * M4  A move to a private name is a removal.
  * M5  A step removes only contents that the other side has replaced or removed, so a wrong match

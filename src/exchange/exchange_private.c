@@ -134,13 +134,36 @@ static bool has_release_below(const struct exchange_trees *t, struct bytes dir)
 	return exchange_tree_walk(&below);
 }
 
+static bool is_within(struct bytes path, struct bytes dir)
+{
+	return bytes_equal(path, dir) || exchange_tree_is_below(path, dir);
+}
+
+/* Another share has its own releases and holds, so it may show what this one holds back. */
+static bool enters_other_share(const struct exchange_trees *t, struct bytes from, struct bytes to)
+{
+	auto_exchange_walk all = {t->foreign, .dir = bytes_text("")};
+
+	while (exchange_tree_walk(&all)) {
+		const struct bytes foreign = bytes_text(all.path);
+
+		if (is_within(from, foreign))
+			continue;
+		if (is_within(to, foreign) || is_within(foreign, to))
+			return true;
+	}
+	return false;
+}
+
 enum exchange_release_change exchange_private_judge_move(const struct exchange_trees *t,
 							 struct bytes from, struct bytes to)
 {
-	if (is_released(t, from))
-		return is_released(t, to) ? EXCHANGE_KEEPS_RELEASES : EXCHANGE_LOSES_RELEASE;
-	if (has_release_below(t, from))
+	if (is_released(t, from) ? !is_released(t, to) : has_release_below(t, from))
 		return EXCHANGE_LOSES_RELEASE;
+	if (enters_other_share(t, from, to))
+		return EXCHANGE_GAINS_RELEASE;
+	if (is_released(t, from))
+		return EXCHANGE_KEEPS_RELEASES;
 	if (is_released(t, to) || has_release_below(t, to))
 		return EXCHANGE_GAINS_RELEASE;
 	return EXCHANGE_KEEPS_RELEASES;

@@ -20,6 +20,7 @@ struct exchange_trees {
 	struct map *places[EXCHANGE_SIDES]; /* the paths of each id; see exchange_move.h */
 	struct exchange_git *git;
 	struct map *released; /* Its keys are the released paths. */
+	struct map *foreign; /* Its keys are the directories and released paths of other shares. */
 	bool is_closed[EXCHANGE_SIDES]; /* no change may cross to this side */
 };
 

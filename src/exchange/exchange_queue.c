@@ -30,6 +30,7 @@ void exchange_queue_init(struct exchange_queue *q, struct exchange_ops ops,
 	*q = (struct exchange_queue){.ops = ops, .pending = exchange_tree_need(map_new())};
 	exchange_base_init(&q->trees.base);
 	q->trees.released = exchange_tree_need(map_new());
+	q->trees.foreign = exchange_tree_need(map_new());
 	q->trees.git = exchange_git_new(files, &q->trees.base);
 	for (size_t s = 0; s < EXCHANGE_SIDES; s++) {
 		q->trees.side[s] = exchange_tree_need(map_new());
@@ -52,6 +53,7 @@ void exchange_queue_fini(struct exchange_queue *q)
 	exchange_git_free(q->trees.git);
 	exchange_base_fini(&q->trees.base);
 	map_free(q->trees.released);
+	map_free(q->trees.foreign);
 	map_free(q->pending);
 	for (size_t s = 0; s < EXCHANGE_SIDES; s++) {
 		map_free(q->trees.side[s]);

@@ -400,6 +400,49 @@ static void set_released(struct exchange_share *s, json_t *list)
 		exchange_queue_review(&s->queue, side, bytes_text(""), clock_usec());
 }
 
+/* Return the path of a share's directory, or of an item in it.  The caller frees it. */
+static char *path_in_folder(const json_t *record, const json_t *item)
+{
+	static char dir[PATHS_ENTRY_MAX], rest[EXCHANGE_PATH_MAX]; /* too large for the stack */
+
+	if (!path_field_get(record, "path", dir, sizeof(dir)))
+		dir[0] = '\0';
+	if (!path_field_get(item, "path", rest, sizeof(rest)))
+		rest[0] = '\0';
+	return exchange_tree_join(bytes_text(dir), bytes_text(rest));
+}
+
+static void add_foreign(struct map *foreign, struct bytes top, const json_t *record,
+			const json_t *item)
+{
+	auto_free char *path = path_in_folder(record, item);
+
+	if (exchange_tree_is_below(bytes_text(path), top))
+		exchange_tree_store(foreign, bytes_text(path + top.len + (top.len > 0)),
+				    bytes_text(""));
+}
+
+/* Note the directories and releases of the folder's other shares that are inside this one. */
+static void set_foreign(struct exchange_share *s, const json_t *guests, const json_t *own)
+{
+	struct exchange_trees *trees = &s->queue.trees;
+	auto_free char *top = path_in_folder(own, nullptr);
+
+	map_free(trees->foreign);
+	trees->foreign = exchange_tree_need(map_new());
+	for (size_t i = 0; i < json_array_size(guests); i++) {
+		const json_t *other = json_array_get(guests, i);
+		const json_t *released = json_object_get(other, "released");
+
+		if (other == own || !field_is(other, "folder_id", s->folders[EXCHANGE_OURS].id))
+			continue;
+		add_foreign(trees->foreign, bytes_text(top), other, nullptr);
+		for (size_t k = 0; k < json_array_size(released); k++)
+			add_foreign(trees->foreign, bytes_text(top), other,
+				    json_array_get(released, k));
+	}
+}
+
 void exchange_share_review(struct exchange_share *s, const json_t *guests,
 			   struct bytes global_rules)
 {
@@ -425,6 +468,7 @@ void exchange_share_review(struct exchange_share *s, const json_t *guests,
 	set_closed(s, EXCHANGE_OURS, field_is(record, "role", "reader") && !is_retiring);
 	set_closed(s, EXCHANGE_THEIRS, is_retiring);
 	set_released(s, json_object_get(record, "released"));
+	set_foreign(s, guests, record);
 	if (exchange_git_set_mount(s->queue.trees.git, field_text(record, "mount")))
 		s->folders[EXCHANGE_OURS].head_may_differ = true;
 	if (rules_hash != s->global_rules_hash)

@@ -989,6 +989,33 @@ static void test_directory_enters_no_release(void **)
 	end();
 }
 
+static void test_directory_enters_no_other_share(void **)
+{
+	static const struct {
+		const char *foreign, *move;
+		bool is_whole;
+	} cases[] = {{"in", "he mv d in/d", false},     {"in/d", "he mv d in/d", false},
+		     {"in/d/x", "he mv d in/d", false}, {"inner", "he mv d in/d", true},
+		     {"in", "he mv in/e in/d", true},   {"in/d", "he mv in/e in/d", false}};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		begin(0);
+		exchange_tree_store(w.queue.trees.foreign, bytes_text(cases[i].foreign),
+				    bytes_text(""));
+		run_script("she mkdir d, she mkdir in, she mkdir in/e, .");
+		const struct inode_id outer = get(OURS, "d").id, inner = get(OURS, "in/e").id;
+
+		run_script(cases[i].move);
+		settle();
+		const struct exchange_entry moved = get(OURS, "in/d");
+
+		assert_int_equal(moved.type, EXCHANGE_DIR);
+		assert_int_equal(inode_equal(moved.id, outer) || inode_equal(moved.id, inner),
+				 cases[i].is_whole);
+		end();
+	}
+}
+
 static void test_failing_move_is_tried_once(void **)
 {
 	begin(0);
@@ -1480,6 +1507,7 @@ int main(void)
 		cmocka_unit_test(test_global_rules_without_git_directory),
 		cmocka_unit_test(test_moves),
 		cmocka_unit_test(test_directory_enters_no_release),
+		cmocka_unit_test(test_directory_enters_no_other_share),
 		cmocka_unit_test(test_failing_move_is_tried_once),
 		cmocka_unit_test(test_rename_of_a_reader_is_undone),
 		cmocka_unit_test(test_one_copy_for_a_clash),
