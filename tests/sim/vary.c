@@ -16,8 +16,12 @@ static uint64_t time_near(struct dice *d, uint64_t at)
 /* Add an item shortly before or after another one, and often on the same device. */
 static void add_near(struct plan *p, struct dice *d, struct item near, struct item added)
 {
+	/* Two restarts with the same arg would give the daemon the same random numbers. */
+	const bool restarts = added.kind >= ITEM_POWER && added.kind <= ITEM_STOP;
+
 	added.at = time_near(d, near.at);
-	added.arg = dice_below(d, 4) ? dice_u64(d) : near.arg; /* which picks the same file */
+	/* The same arg picks the same file. */
+	added.arg = dice_below(d, 4) || restarts ? dice_u64(d) : near.arg;
 	added.node = dice_below(d, 2) ? near.node : (uint32_t)dice_below(d, p->count);
 	if (!p->nodes[added.node].lies)
 		*plan_add(p) = added;
