@@ -946,6 +946,7 @@ enum err content_start(struct content *c, struct step *s)
 	uint64_t op;
 
 	outbox_clock(c->k.outbox, &op, &c->start_t);
+	c->has_started = true;
 	for (struct file *f = content_after(c, NULL), *next; f && !e; f = next) {
 		bool news;
 		next = content_after(c, f);

@@ -283,6 +283,22 @@ static bool is_unnamed_by_quarantine(struct content *c, const struct file *f)
 	       content_is_unnamed(c, f->inode);
 }
 
+/*
+ * Return true if the rebuild at a start has taken the last name of a file that is being written.
+ * A replay repeats no rebuild, so the old tree may be much older than the one that the writer saw.
+ * A version with its vector could undo removals that this device has made or acknowledged.
+ */
+static bool is_unnamed_at_start(struct content *c, const struct file *f)
+{
+	if (c->has_started)
+		return false;
+	if (!f->active && !f->writers) /* A committed draft has its vector already. */
+		return false;
+	if (f->robbed) /* The previous daemon has handed over the right vector. */
+		return false;
+	return f->named && !c->ended && content_is_unnamed(c, f->inode);
+}
+
 enum err content_place_after_rebuild(struct content *c, struct file *f)
 {
 	const enum err e = protect_draft(c, f);
@@ -290,11 +306,11 @@ enum err content_place_after_rebuild(struct content *c, struct file *f)
 
 	if (e || !f->old_place || c->is_paused) /* a load ends with content_review_places() */
 		return e;
-	const bool is_quarantined = is_unnamed_by_quarantine(c, f);
+	const bool needs_copy = is_unnamed_by_quarantine(c, f) || is_unnamed_at_start(c, f);
 
-	if (is_quarantined)
+	if (needs_copy)
 		f->named = f->robbed = f->owed = false; /* so that a version becomes a copy */
-	if (is_quarantined || view_stat(c->k.view, f->inode, &attr))
+	if (needs_copy || view_stat(c->k.view, f->inode, &attr))
 		content_note_due(c, 0); /* a swap cannot write to the journal, but a tick can */
 	else if (f->named || !content_is_unnamed(c, f->inode))
 		forget_place(f);

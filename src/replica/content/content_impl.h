@@ -151,6 +151,7 @@ struct content {
 	uint64_t start_t; /* the clock at content_start() */
 	uint64_t due; /* no work is due before */
 	uint64_t rested; /* nor is any looked at before */
+	bool has_started; /* content_start() has run */
 	bool ended; /* content_ends() */
 	bool is_paused; /* content_pause() */
 	bool relinked; /* see content_take_relinked() */
