@@ -80,6 +80,10 @@ void lifetime_fini(struct lifetime *l);
 /* Return the bundle of the record that ended a version.  Its seq is 0 if it is not published. */
 struct where lifetime_ended_in(const struct lifetime *l, const struct history_version *version);
 
+/* Return true if a version had not ended yet at the cut of a checkpoint. */
+bool lifetime_outlived(struct log *log, const struct outbox *outbox, const struct vector *cut,
+		       const struct history_version *version);
+
 /* Return true if a member may not know yet that a version has ended, and may therefore edit it. */
 bool lifetime_may_be_edited(const struct lifetime *l, const struct history_version *version);
 /* Return the same for the last versions of a file that has no name. */

@@ -204,10 +204,7 @@ static bool has_outlived_floor(void *node, const struct history_version *version
 	struct node *n = node;
 	const struct checkpoint *floor = checkpoints_find(n->checkpoints, &node_floor_get(n)->id);
 
-	return floor && lifetime_may_be_edited(&(struct lifetime){.log = n->log,
-								  .outbox = n->outbox,
-								  .stable = floor->head.cut},
-					       version);
+	return floor && lifetime_outlived(n->log, n->outbox, floor->head.cut, version);
 }
 
 /* A new index may have found purged rows in journal entries that were not compacted yet. */
