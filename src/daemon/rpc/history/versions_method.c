@@ -15,6 +15,7 @@
 #include "replica/stored_for.h"
 #include "replica/tree/query/saves.h"
 #include "replica/tree/write/recreate.h"
+#include "replica/tree/yield.h"
 #include <stdlib.h>
 
 #define PAGE_NAMES 256 /* in one answer */
@@ -425,6 +426,7 @@ static void add_enders(struct node *n, const struct past_dir *parent, struct byt
 		if (!ender.is_set && next && p->state == PAST_REPLACED && next->dot.inc == p->by)
 			ender = stored_for_version(n, next);
 		add_stored_for(json_array_get(list, i), "by_stored_for", ender);
+		yield_point(node_view(n), 2);
 	}
 }
 
