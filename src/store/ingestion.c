@@ -429,14 +429,14 @@ static void add_unique(struct blocks *b, struct entry *e, struct bytes plain)
 }
 
 /* Compute the ids of the batch's chunks, and list their entries. */
-static NOINLINE void batch_identify(struct ingestion *j, struct entry *ret[BATCH_MAX])
+static NOINLINE void batch_identify(struct ingestion *j, struct blocks *all)
 {
 	struct identifying batch = {.key = j->keys.id_key, .plain = j->desk->plain};
 
-	cores_run(j->context->cores, batch.plain, j->batch_count, identify, &batch);
-	for (uint32_t i = 0; i < j->batch_count; i++) {
-		ret[i] = &j->level.at[j->desk->batch[i]];
-		ret[i]->id = batch.ids[i];
+	cores_run(j->context->cores, batch.plain, all->count, identify, &batch);
+	for (uint32_t i = 0; i < all->count; i++) {
+		all->entry[i] = &j->level.at[j->desk->batch[i]];
+		all->entry[i]->id = batch.ids[i];
 	}
 }
 
@@ -452,7 +452,7 @@ static enum err batch_flush(struct ingestion *j)
 		return ERR_OK;
 	struct piece *candidates = j->desk->candidates;
 
-	batch_identify(j, all.entry);
+	batch_identify(j, &all);
 	if (j->hooks.before_lookup)
 		e = j->hooks.before_lookup(j->hooks.arg, j);
 	if (e)

@@ -69,12 +69,12 @@ def his_rename_moves_a_project_whole(make):
 
 @pytest.mark.slow(3)
 def his_move_takes_no_secret_into_the_release_for_another_guest(make):
-    s = share_files(make, {".gitignore": b"*.h5\n", "out/a": b"a", "d/f": b"f", "d/x.h5": b"SECRET"})
+    s = share_files(make, {".gitignore": b"*.h5\n", "out/a": b"a", "d/f": b"f", "d/x.h5": b"KEY"})
     s.owner.run("invite", s.ours(), "--guest", "--print", "--for", "gina")
     s.owner.run("invite", "--release", s.ours("out"), "--for", "gina")
     os.rename(s.theirs("d"), s.theirs("out/d"))
     eventually(lambda: s.owner.json("conflicts")["conflicts"], what="the refusal")
-    assert read(s.ours("d/x.h5")) == b"SECRET" and not os.path.exists(s.ours("out/d"))
+    assert read(s.ours("d/x.h5")) == b"KEY" and not os.path.exists(s.ours("out/d"))
 
 
 @pytest.mark.slow(3)

@@ -863,7 +863,7 @@ static bool has_paths(enum exchange_side side, const char *paths)
 		wr_bytes(&found, bytes_text(found.len ? " " : ""));
 		wr_bytes(&found, bytes_text(all.path));
 	}
-	if (found.len == strlen(paths) && memcmp(found.at, paths, found.len) == 0)
+	if (bytes_equal(wr_view(&found), bytes_text(paths)))
 		return true;
 	print_message("%s side has: %.*s\n", side ? "his" : "her", (int)found.len, found.at);
 	return false;
