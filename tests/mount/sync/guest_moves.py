@@ -13,6 +13,7 @@ import pytest
 
 from devices import eventually, freeze, helper, read, write
 from exchanges import Share, files_in, git, put
+from shims import imitate
 
 CRASH = """
 import os, sqlite3, sys
@@ -126,16 +127,27 @@ def an_edit_follows_a_rename_that_arrives_later(make):
 
 @pytest.mark.slow(4)
 def a_rename_out_of_a_rule_is_undone_and_listed(make):
-    s = share_files(make, {".peerfsignore": b"/site/local\n", "site/page": b"page"})
-    os.rename(s.theirs("site"), s.theirs("website"))
-    write(s.theirs("website/new"), b"his")
+    """The note quotes the new path, so the shim delays its version, as a busy disk does."""
+    ann = make("ann")
+    flag = ann.home + "/data/hold"
+    website = "website" + flag
+    imitate(ann, hold_read=flag).create()
+    put(ann.path("job"), {".peerfsignore": b"/site/local\n", "site/page": b"page"})
+    s = Share(ann, make("dan"), "job")
+    write(flag, b"")
+    with frozen(s):
+        os.renames(s.theirs("site"), s.theirs(website))
+        write(s.theirs(website, "new"), b"his")
+    eventually(lambda: "shim: holding a read" in ann.log_text(), what="the note's ingestion")
+    assert not ann.json("conflicts", ann.folder_name)["conflicts"]
+    os.unlink(flag)
     for device in s.owner, s.guest:
         eventually(lambda: len(device.json("conflicts", device.folder_name)["conflicts"]) == 1)
     note, = s.owner.json("conflicts", s.owner.folder_name)["conflicts"]
-    assert b'dan has renamed "site" to "website"' in read(s.owner.dir + note["path"])
+    assert f'dan has renamed "site" to "{website}"'.encode() in read(s.owner.dir + note["path"])
     eventually(lambda: read(s.ours("site/new")) == b"his")
     s.await_equal([".peerfsignore"])
-    assert not os.path.exists(s.theirs("website")) and read(s.theirs("site/page")) == b"page"
+    assert not os.path.exists(s.theirs(website)) and read(s.theirs("site/page")) == b"page"
 
 
 @pytest.mark.slow(5)

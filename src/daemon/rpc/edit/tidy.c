@@ -17,6 +17,7 @@
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/history/restore_method.h"
 #include "daemon/rpc/history/version_request.h"
+#include "daemon/rpc/save_wait.h"
 #include "replica/tree/names.h"
 
 static enum exits on_mkdir(struct asked *a)
@@ -131,6 +132,9 @@ static enum exits on_set_attributes(struct asked *a)
 
 	if (e || !c.edit.exists)
 		return edit_end(a, e ? e : ERR_NOENT);
+	/* The client may just have uploaded the file, which is refused until it has a version. */
+	if (pins && save_wait_for(a, a->folder, (struct saves_query){.inode = c.edit.entry.id}))
+		return edit_end(a, fail(ERR_CLOSED));
 	if (pins)
 		c.event = (struct event){.kind = EV_REDO, .by_daemon = true, .record = &c.pin};
 	a->changes_tree = true;
@@ -400,7 +404,7 @@ const struct method tidy_methods[] = {
 	{"mkdir", BY_PATH | AT_ONCE, on_mkdir, KEEPS_DATA},
 	{"symlink", BY_PATH | AT_ONCE, on_symlink, KEEPS_DATA},
 	{"edit_probe", BY_PATH | AT_ONCE, on_edit_probe, KEEPS_DATA},
-	{"set_attributes", BY_PATH | AT_ONCE, on_set_attributes, KEEPS_DATA},
+	{"set_attributes", BY_PATH | OWN_WAIT, on_set_attributes, KEEPS_DATA},
 	{"rename", BY_PATH | AT_ONCE, on_rename, KEEPS_DATA},
 	{"delete", BY_PATH | AFTER_SAVES, on_delete, KEEPS_DATA},
 	{"put_back", BY_PATH | AFTER_SAVES, on_put_back, KEEPS_DATA},
