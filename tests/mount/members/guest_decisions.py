@@ -197,7 +197,7 @@ def an_admin_releases_an_ignored_directory_for_one_guest(make):
     put(s.theirs(), {"data/in/his": b"his", "result.h5": b"result"})
     eventually(lambda: read(s.ours("data/in/his")))
     assert not os.path.exists(s.ours("result.h5"))
-    ann.run(*release("result.h5"))
+    assert "The guest's own files there arrive too" in said(ann, *release("result.h5"))
     eventually(lambda: read(s.ours("result.h5")))
     assert b"SECRET" not in files_in(s.theirs()).values()
     assert not os.path.exists(s.theirs("data/in/.hg"))

@@ -126,7 +126,10 @@ static enum exits list_files(struct release *r)
 		output_say("  and %s more, %s in all", format_number(r->files - PRINTED_MAX).text,
 			   format_bytes(r->bytes).text);
 	if (!r->files)
-		output_say("%s has no files yet.", r->path);
+		output_say("The members have no files at %s for the guest yet.", r->path);
+	if (!field_is(r->share, "role", "reader"))
+		output_say("The guest's own files there arrive too, including those that have been "
+			   "held back.");
 	output_say("Later files at or below that path cross too, until the share ends.");
 	return EXIT_DONE;
 }
