@@ -38,8 +38,10 @@ export const icon = (kind) =>
 export const name = (text) => el("bdi", {}, text);
 
 // person is the guest, or the gateway's user, for whom the device has made a change.
-export const author = (device, person) =>
-  (person === undefined ? name(device) : [name(person || "somebody"), " through ", name(device)]);
+export function author(device, person) {
+  if (person === undefined) return name(device);
+  return [name(person || "somebody"), " through ", person === device ? "its gateway" : name(device)];
+}
 
 export const button = (label, onclick, attributes = {}) =>
   el("button", { type: "button", onclick, ...attributes }, label);

@@ -6,6 +6,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
+#include "os/paths.h"
 
 #define EXAMPLES 5 /* paths that are shown of a list that needs no action */
 #define LEFT_SHOWN 10 /* the daemon lists the important reasons first */
@@ -21,9 +22,41 @@ struct phrase show_alerts_time_word(const json_t *event)
 	return word;
 }
 
-static json_t *add_headline(json_t *problems, const json_t *alert, const json_t *event)
+/* Return true if a device stores a guest's changes to a directory. */
+static bool stores_for_guest(const json_t *share, const char *device_id, const char *dir)
+{
+	const char *shared = field_text(share, "path");
+
+	if (!field_is(share, "computer_id", device_id))
+		return false;
+	if (field_is(share, "role", "reader"))
+		return false;
+	if (!json_object_get(share, "path")) /* The shared directory was removed. */
+		return false;
+	return !shared[0] || paths_is_within(dir, shared);
+}
+
+/* Return a new text that names an alert's device, and the guests who may have made the change. */
+static json_t *name_authors(const json_t *alert, const json_t *folder, const char *dir)
+{
+	const json_t *shares = json_object_get(folder, "guests");
+	json_t *text = json_string(wording_member(alert));
+
+	for (size_t i = 0; i < json_array_size(shares); i++) {
+		const json_t *share = json_array_get(shares, i);
+
+		if (stores_for_guest(share, field_text(alert, "device"), dir))
+			wording_append(text, " or the guest %s", field_text(share, "guest"));
+	}
+	return text;
+}
+
+static json_t *add_headline(json_t *problems, const json_t *alert, const json_t *event,
+			    const json_t *folder)
 {
 	const char *dir = field_text(event, "directory");
+	json_auto_t *authors = name_authors(alert, folder, dir);
+	const char *who = authors ? json_string_value(authors) : wording_member(alert);
 	json_auto_t *what =
 		json_string(format_count(field_number(event, "files"), "file", "files").text);
 
@@ -33,19 +66,17 @@ static json_t *add_headline(json_t *problems, const json_t *alert, const json_t 
 
 	if (field_is(event, "why", "mass change"))
 		return problem_add(problems, PROBLEM_MASS_CHANGE,
-				   "mass change: %s removed or rewrote %s", wording_member(alert),
-				   files);
+				   "mass change: %s removed or rewrote %s", who, files);
 	if (field_text(event, "moved_to")[0])
 		return problem_add(problems, PROBLEM_MANY_DELETED,
 				   "%s moved %s to another folder: %s", wording_member(alert),
 				   files, field_text(event, "moved_to"));
 	if (field_is(event, "why", "large change"))
-		return problem_add(
-			problems, PROBLEM_LARGE_CHANGE, "%s %s %s", wording_member(alert),
-			field_flag(event, "only_deletes") ? "deleted" : "deleted or overwrote",
-			files);
-	return problem_add(problems, PROBLEM_MANY_DELETED, "%s deleted %s", wording_member(alert),
-			   files);
+		return problem_add(problems, PROBLEM_LARGE_CHANGE, "%s %s %s", who,
+				   field_flag(event, "only_deletes") ? "deleted"
+								     : "deleted or overwrote",
+				   files);
+	return problem_add(problems, PROBLEM_MANY_DELETED, "%s deleted %s", who, files);
 }
 
 static void add_event(json_t *problems, const json_t *alert, const json_t *event,
@@ -56,7 +87,7 @@ static void add_event(json_t *problems, const json_t *alert, const json_t *event
 	const bool needs_time = has_several && event != alert;
 	const bool needs_admin = field_flag(alert, "needs_admin");
 	const struct phrase time = show_alerts_time_word(event);
-	json_t *p = add_headline(problems, alert, event);
+	json_t *p = add_headline(problems, alert, event, folder);
 
 	field_set_flag(p, "recent", field_flag(event, "recent"));
 	field_set_flag(p, "own", field_flag(event, "own"));

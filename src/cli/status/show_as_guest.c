@@ -122,12 +122,12 @@ void show_as_guest_diagnose(json_t *problems, const json_t *folder)
 	check_held(problems, share);
 }
 
-void show_as_guest_explain_path(const json_t *answer)
+bool show_as_guest_explain_path(const json_t *answer)
 {
 	json_t *share = json_object_get(answer, "as_guest");
 
 	if (!share)
-		return;
+		return false;
 	complete(share, field_text(answer, "folder"));
 	output_say("  the folder is %s", field_text(share, "text"));
 	if (show_crossing_find_path(share, "held"))
@@ -136,4 +136,7 @@ void show_as_guest_explain_path(const json_t *answer)
 		output_say("  it cannot be exchanged with " TEAM ". Run: peerfs status");
 	else if (field_number(share, "waiting_inside"))
 		output_say("  its latest changes have not crossed to " TEAM);
+	else
+		return show_crossing_judge(share) == CROSSING_PAUSED;
+	return true;
 }

@@ -8,7 +8,8 @@
 /* Complete the "as_guest" of a folder, if it has one, and add its problems. */
 void show_as_guest_diagnose(json_t *problems, const json_t *folder);
 
-/* Print the lines of "why" about the "as_guest" of a path. */
-void show_as_guest_explain_path(const json_t *answer);
+/* Print the lines of "why" about the "as_guest" of a path.  Returns true if they name
+ * something that keeps it from crossing. */
+bool show_as_guest_explain_path(const json_t *answer);
 
 #endif

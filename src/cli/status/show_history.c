@@ -85,8 +85,9 @@ static void print_side(const char *label, const char *mount, const json_t *side)
 		output_say("    %-6s %s  %s through %s, %s%s%s", label, time.text,
 			   field_text(side, "stored_for")[0] ? field_text(side, "stored_for")
 							     : "an upload",
-			   device, format_bytes(field_number(side, "size")).text,
-			   path[0] ? ", " : "", path[0] ? quote_path(mount, side, "path") : "");
+			   field_is(side, "stored_for", device) ? "its gateway" : device,
+			   format_bytes(field_number(side, "size")).text, path[0] ? ", " : "",
+			   path[0] ? quote_path(mount, side, "path") : "");
 	else
 		output_say("    %-6s %s  %s, %s%s%s", label, time.text, device,
 			   format_bytes(field_number(side, "size")).text, path[0] ? ", " : "",

@@ -182,7 +182,11 @@ struct wording_author wording_author(const json_t *o, const char *device, const 
 	const char *person = field_text(o, stored_for);
 	struct wording_author author;
 
-	if (json_object_get(o, stored_for))
+	/* A login to a gateway has the computer's name if nobody has named its person. */
+	if (person[0] && field_is(o, device, person))
+		(void)snprintf(author.text, sizeof(author.text), "%.64s through its gateway",
+			       person);
+	else if (json_object_get(o, stored_for))
 		(void)snprintf(author.text, sizeof(author.text), "%.64s through %.64s",
 			       person[0] ? person : "somebody", field_text(o, device));
 	else

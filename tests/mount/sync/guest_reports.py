@@ -4,6 +4,7 @@ tests/unit/cli/test_crossing.c has the table of the decision."""
 
 import json
 import os
+import shutil
 import signal
 import time
 
@@ -15,6 +16,8 @@ from findings import expect_problem
 from released import Released
 from watching import ask_daemon
 from webpage import Gateway, hexed
+
+NO_SUCH = 10
 
 
 @helper
@@ -73,7 +76,8 @@ def everybody_hears_of_a_pause(make):
     assert "not on the branch merger" in cat.run("why", cat.path("shop/a"))
     assert "with the guest fred is paused" in ready_warnings(cat)
     assert "invited you is paused" in ready_warnings(fred)
-    assert "have not crossed" in fred.run("why", s.theirs("work"))
+    why = fred.run("why", s.theirs("work"))
+    assert "have not crossed" in why and "nothing blocks it" not in why
     assert "have not crossed" not in fred.run("why", s.theirs("a"))
     assert fred.status()["verdict"] == "guest_paused"
     expect_problem(fred, "guest_paused", notifications=False)
@@ -84,6 +88,7 @@ def everybody_hears_of_a_pause(make):
     git(cat.path("shop"), "switch", "-q", "merger")
     await_crossing("current", cat, fred)
     assert read(s.ours("work")) == b"his" and not guest_problems(fred) | guest_problems(cat)
+    assert "nothing blocks it" in fred.run("why", s.theirs("work"))
 
 
 @pytest.mark.slow(5)
@@ -234,7 +239,16 @@ def the_history_names_the_guest(make):
     assert "by fred through nas" in cat.run("versions", cat.path("shop/gone"))
     assert "removed by fred through nas, file: gone" in cat.run("versions", cat.path("shop"))
     assert "written by fred through nas" in cat.run("why", cat.path("shop/edited"))
+    for name, text in ("gone", "fred through nas removed it"), ("hers", ": nas removed it"), \
+            ("moved", "fred through nas moved it"):
+        cat.run("why", cat.path("shop", name), code=NO_SUCH)
+        assert text in cat.error
     assert "written by nas" in cat.run("why", cat.path("shop/dir/new"))
+
+    put(s.theirs("many"), {f"{k}": b"his" for k in range(30)})
+    s.await_equal()
+    shutil.rmtree(s.theirs("many"))
+    eventually(lambda: "nas or the guest fred deleted" in cat.run("status", code=None))
 
 
 @pytest.mark.slow(3)
@@ -243,7 +257,8 @@ def the_history_names_the_user_of_a_gateway(make):
     nas.create()
     put(nas.dir, {"gone": b"old", "stays": b"old"})
     bob.join(nas.invite("--for", "bob", "--with-history"))
-    phone = Gateway(nas, "--edit").phone("bob")
+    gateway = Gateway(nas, "--edit")
+    phone = gateway.phone("bob")
 
     def delete(name, stamp=None):
         path = hexed(f"docs/{name}")
@@ -258,3 +273,5 @@ def the_history_names_the_user_of_a_gateway(make):
     assert sorted((os.path.basename(c["path"]), c["change"], c["stored_for"]) for c in listed) == [
         ("gone", "created", "bob"), ("gone", "removed", "bob"), ("photo", "created", "bob")]
     assert not any("person" in change for change in listed)
+    assert gateway.phone().put("docs/own", b"jpeg") == 201
+    assert "nas through its gateway" in nas.run("versions", nas.path("own"))

@@ -6,12 +6,13 @@
 #include "replica/parts/peers/node_people.h"
 #include "replica/plans/past_path.h"
 #include "replica/special/trash_path.h"
+#include "replica/stored_for.h"
 #include <time.h>
 
 struct ending {
 	struct past_entry entry; /* the path's own, or that of a directory above it */
 	int path_len; /* of that entry, within the request's path */
-	char author[2 * MEMBER_NAME_MAX + 8];
+	char author[2 * MEMBER_NAME_MAX + 16];
 	char now[PATHS_ENTRY_MAX]; /* where the entry is now, below the mount point; or "" */
 };
 
@@ -46,10 +47,14 @@ static void name_author(struct node *n, struct ending *e)
 	const struct people *people = node_people_get(n);
 	const struct people_label label =
 		people ? roster_people_label_of(people, &device) : (struct people_label){};
+	const struct stored_for stored_for = stored_for_end(n, &e->entry);
 	char name[MEMBER_NAME_MAX + 1];
 
 	(void)node_author(n, e->entry.until.inc, name);
-	if (label.person[0] && !label.is_default && strcmp(label.person, name) != 0)
+	if (stored_for.is_set && strcmp(stored_for.person, name) != 0)
+		(void)snprintf(e->author, sizeof(e->author), "%s through %s",
+			       stored_for.person[0] ? stored_for.person : "somebody", name);
+	else if (label.person[0] && !label.is_default && strcmp(label.person, name) != 0)
 		(void)snprintf(e->author, sizeof(e->author), "%s, on %s,", label.person, name);
 	else
 		(void)snprintf(e->author, sizeof(e->author), "%s",
