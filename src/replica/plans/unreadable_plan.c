@@ -13,8 +13,10 @@
 #include "replica/plans/unreadable_plan.h"
 #include "codec/manifest.h"
 #include "replica/parts/copies/verdict.h"
+#include "replica/parts/keeping/node_cache.h"
 #include "replica/plans/put_plan.h"
 #include "replica/plans/readable_choice.h"
+#include "replica/retention/cache.h"
 #include "replica/tree/query/gitdir.h"
 
 static bool end(struct unreadable_plan *p, enum unreadable_outcome outcome)
@@ -43,17 +45,23 @@ static bool is_incomplete(struct node *n, const struct shown *file)
 	return node_local_bytes(n, attr.content, &local) || local < size;
 }
 
-/* Return the error of the actions.  It is ERR_UNREACHABLE only if the version is really
- * unavailable, although a fetch also fails without space. */
-static enum err fetch_error(const struct unreadable_plan *p, struct node *n)
+/* Return the error of the actions that have fetched a version.  A fetch also fails without space,
+ * and that gives ERR_NOSPC if another device is expected to supply the version. */
+static enum err fetch_error(const struct unreadable_plan *p, struct node *n, struct dot version)
 {
 	const enum err e = p->staged.actions.error;
-	struct node_keeping keeping;
 
 	if (e != ERR_UNREACHABLE && e != ERR_NODATA)
 		return e;
-	node_keeping(n, &keeping);
-	return keeping.no_room && node_has_member_session(n) ? ERR_NOSPC : ERR_UNREACHABLE;
+	if (!cache_is_at_keep_free(
+		    node_cache_limits(n))) /* A restore may use a keeper's reserve. */
+		return ERR_UNREACHABLE;
+	if (!node_has_member_session(n))
+		return ERR_UNREACHABLE;
+	const struct verdict_sources sources = verdict_sources(n, p->file.file, version);
+
+	return sources.has_author || sources.has_keeper || sources.has_candidate ? ERR_NOSPC
+										 : ERR_UNREACHABLE;
 }
 
 static void note_sources(struct unreadable_plan *p, struct node *n)
@@ -134,7 +142,7 @@ static bool plan_withdrawal(struct unreadable_plan *p)
 
 static bool after_fetch(struct unreadable_plan *p, struct node *n)
 {
-	const enum err e = fetch_error(p, n);
+	const enum err e = fetch_error(p, n, p->seen.version);
 
 	if (!e)
 		return end(p, UNREADABLE_READABLE);
@@ -172,7 +180,9 @@ static bool end_restored(struct unreadable_plan *p, struct node *n)
 static bool after_put(struct unreadable_plan *p, struct node *n)
 {
 	/* Equal contents are no more readable than before. */
-	const enum err e = p->staged.actions.is_unchanged ? ERR_UNREACHABLE : fetch_error(p, n);
+	const enum err e = p->staged.actions.is_unchanged
+				   ? ERR_UNREACHABLE
+				   : fetch_error(p, n, p->candidates.at[p->tried - 1].dot);
 
 	assert(p->treatment == UNREAD_COPY || p->treatment == UNREAD_AWAIT);
 	if (!e)
