@@ -156,35 +156,67 @@ void no_space_offer_on_demand(json_t *problem, const json_t *folder)
 		  FIX_KEEP_NONE, field_text(folder, "name"));
 }
 
-/* Return the history that would make room for half or more of what a keeper lacks, or NULL. */
-static const json_t *useful_history(const json_t *folder, const json_t *keeper)
+/* Return true if so many bytes would make room for half or more of what a keeper lacks. */
+static bool is_useful(uint64_t bytes, const json_t *folder, const json_t *keeper)
 {
-	const json_t *history = find_about(json_object_get(folder, "erasable"), keeper);
-	const uint64_t bytes = field_number(history, "bytes");
 	const uint64_t lacks = lacking_bytes(folder, keeper);
 
 	if (!bytes) /* Nothing can be erased. */
-		return NULL;
+		return false;
 	if (!lacks) /* No space is needed. */
-		return NULL;
-	return bytes >= lacks / 2 ? history : NULL;
+		return false;
+	return bytes >= lacks / 2;
 }
 
-static void offer_gc(json_t *problem, const json_t *folder)
+/* Return the history that is large enough to be of use to a keeper, or NULL. */
+static const json_t *useful_history(const json_t *folder, const json_t *keeper)
+{
+	const json_t *history = find_about(json_object_get(folder, "erasable"), keeper);
+
+	return is_useful(field_number(history, "bytes"), folder, keeper) ? history : NULL;
+}
+
+static bool has_absent_member(const json_t *members)
+{
+	for (size_t i = 0; i < json_array_size(members); i++)
+		if (!field_flag(json_array_get(members, i), "connected"))
+			return true;
+	return false;
+}
+
+static void offer_gc(json_t *problem, const json_t *folder, const json_t *members)
 {
 	const json_t *history = useful_history(folder, NULL);
-	const struct show_space_history sizes = {.bytes = field_number(history, "bytes"),
-						 .held = field_number(history, "held"),
-						 .held_recent =
-							 field_number(history, "held_recent")};
+	const struct show_space_history sizes = {
+		.bytes = field_number(history, "bytes"),
+		.held = field_number(history, "held"),
+		.held_recent = field_number(history, "held_recent"),
+		.has_last_readable = field_flag(history, "has_last_readable"),
+		.if_erased = json_object_get(history, "retained_if_erased")};
+	const json_t *blocker = show_space_erasure_blocker(sizes.if_erased);
+	const uint64_t bytes = show_space_erasable_bytes(sizes);
 	const char *name = field_text(history, "folder");
 	char label[LABEL_MAX];
 
 	if (!history)
 		return;
-	(void)snprintf(label, sizeof(label),
-		       "Removed files and old versions in %s take %s. To erase them for good", name,
-		       format_bytes(sizes.bytes).text);
+	/* show_space_diagnose() adds the commands that end the wait. */
+	if (blocker && !is_useful(bytes, folder, NULL)) {
+		problem_explain(problem, "%s The history of %s cannot be erased until %s connects.",
+				field_text(problem, "detail"), name, wording_member(blocker));
+		return;
+	}
+	if (!bytes && !sizes.has_last_readable) /* Conflicts or undecided changes need it all. */
+		return;
+	if (!sizes.if_erased && has_absent_member(members)) /* A large store is not measured. */
+		(void)snprintf(label, sizeof(label),
+			       "Removed files and old versions in %s take %s. To erase for good "
+			       "those that ended before an absent computer was last connected",
+			       name, format_bytes(bytes).text);
+	else
+		(void)snprintf(label, sizeof(label),
+			       "To erase about %s of removed files and old versions in %s for good",
+			       format_bytes(bytes).text, name);
 	show_space_offer_erasure(problem, label, sizes, name);
 }
 
@@ -250,7 +282,7 @@ static bool is_full_here(const json_t *folder)
 	return field_flag(folder, "no_room");
 }
 
-static void report_this_keeper(json_t *problems, const json_t *folder)
+static void report_this_keeper(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const char *name = field_text(folder, "name");
 	json_t *p = problem_add(problems, PROBLEM_NOT_COPYING,
@@ -270,7 +302,7 @@ static void report_this_keeper(json_t *problems, const json_t *folder)
 	if (field_flag(folder, "no_room"))
 		fix_offer(p, "To leave less space free, run", FIX_KEEP_FREE, name);
 	no_space_offer_on_demand(p, folder);
-	offer_gc(p, folder);
+	offer_gc(p, folder, members);
 }
 
 /* ---- other keepers ---- */
@@ -327,13 +359,12 @@ static void report_other_keeper(json_t *problems, const json_t *folder, const js
 		problem_fix(p, label, "peerfs status");
 		return;
 	}
-	if (history)
-		(void)snprintf(label, sizeof(label),
-			       "Removed files and old versions in %s take about %s. To see how gc "
-			       "can erase them, run on %s",
-			       field_text(history, "folder"),
-			       format_bytes(field_number(history, "bytes")).text,
-			       wording_member(keeper));
+	if (history) /* Its size is known only for this device. */
+		(void)snprintf(
+			label, sizeof(label),
+			"Removed files and old versions in %s may take much of its space. To "
+			"see what gc can erase, run on %s",
+			field_text(history, "folder"), wording_member(keeper));
 	else
 		(void)snprintf(label, sizeof(label),
 			       "Free some space there. To see its limits, run on %s",
@@ -348,7 +379,7 @@ void no_space_check_keepers(json_t *problems, const json_t *folder, const json_t
 	if (is_full_here(folder) && field_flag(folder, "outgrown")) {
 		note_outgrown(problems, folder);
 	} else if (is_full_here(folder)) {
-		report_this_keeper(problems, folder);
+		report_this_keeper(problems, folder, members);
 		mark_counted(problems, folder, NULL);
 	}
 	if (field_is(folder, "role", "helper"))

@@ -133,16 +133,14 @@ static void report_early_thinning(json_t *problems, const json_t *folder)
 
 	if (!thinned)
 		return;
-	json_t *p =
-		problem_add(problems, PROBLEM_THINNED_EARLY,
-			    "to make room for current files, this device has erased old versions "
-			    "of %s%s",
-			    paths ? json_string_value(paths) : "deleted files",
-			    paths && has_more ? " and other files" : "");
+	json_t *p = problem_add(problems, PROBLEM_THINNED_EARLY,
+				"to make room for current files, this device has erased old "
+				"versions%s%s%s",
+				paths ? " of " : "", paths ? json_string_value(paths) : "",
+				paths && has_more ? " and other files" : "");
 
-	problem_explain(p,
-			"They would have been erased within a week. The last ten versions of each "
-			"file and the state at each midnight (UTC) are still there.");
+	problem_explain(p, "They would have been erased within a week. It has spared the last ten "
+			   "versions of each file and the state at each midnight (UTC).");
 	fix_offer(p, "To see what takes the space, run", FIX_STORE_USAGE,
 		  field_text(folder, "name"));
 }
@@ -208,38 +206,112 @@ static void add_blockers(json_t *problems, const json_t *retained, const char *f
 	problem_explain(p, "A helper needs an admin, or two writers, to tell it what is in use.");
 }
 
-/* Return an absent member for which "gc --older-than 0" would have to leave contents, or NULL. */
-static const json_t *erasure_blocker(const json_t *space)
+static uint64_t held_bytes(const json_t *retained)
 {
-	const json_t *retained = json_object_get(space, "retained_if_erased"), *member;
+	return field_number(retained, "undelivered") + field_number(retained, "last_deletions");
+}
+
+const json_t *show_space_erasure_blocker(const json_t *if_erased)
+{
+	const json_t *member;
 	size_t i;
 
-	json_array_foreach(json_object_get(retained, "members"), i, member)
+	/* A held version is reported as that, even if it also waits for a member. */
+	if (!field_number(if_erased, "unacknowledged") && !held_bytes(if_erased))
+		return NULL;
+	json_array_foreach(json_object_get(if_erased, "members"), i, member)
 	{
-		if (field_number(retained, "unacknowledged") && field_is(member, "why", "absent"))
+		if (field_is(member, "why", "absent"))
 			return member;
 	}
 	return NULL;
 }
 
+static const json_t *erasure_blocker(const json_t *space)
+{
+	return show_space_erasure_blocker(json_object_get(space, "retained_if_erased"));
+}
+
+enum erasure_kind {
+	ERASURE_PLAIN, /* without force */
+	ERASURE_HELD, /* the expired versions, by force */
+	ERASURE_ALL, /* by force */
+	ERASURE_UNSAFE /* it takes force, which would erase a last readable version */
+};
+
+struct erasure {
+	enum erasure_kind kind;
+	uint64_t bytes; /* that it frees */
+};
+
+static struct erasure choose_erasure(struct show_space_history history)
+{
+	const bool is_blocked = show_space_erasure_blocker(history.if_erased) != NULL;
+	const uint64_t stays = field_number(history.if_erased, "conflicts") +
+			       field_number(history.if_erased, "held_changes") +
+			       field_number(history.if_erased, "mass_changes") +
+			       (is_blocked ? field_number(history.if_erased, "unacknowledged") : 0);
+	const uint64_t bytes = history.bytes - MIN(history.bytes, stays);
+	const uint64_t held = MIN(history.held + history.held_recent, bytes);
+
+	if (held <= bytes / 2)
+		return (struct erasure){ERASURE_PLAIN, bytes - held};
+	if (history.has_last_readable)
+		return (struct erasure){ERASURE_UNSAFE, 0};
+	if (is_blocked) /* Force does not override an absent member. */
+		return (struct erasure){ERASURE_PLAIN, bytes - held};
+	if (history.held > bytes / 2) /* The recent versions can stay. */
+		return (struct erasure){ERASURE_HELD, MIN(history.held, bytes)};
+	return (struct erasure){ERASURE_ALL, bytes};
+}
+
+uint64_t show_space_erasable_bytes(struct show_space_history history)
+{
+	return choose_erasure(history).bytes;
+}
+
+static void offer_restore_first(json_t *problem, const char *folder)
+{
+	fix_offer(problem,
+		  "The history has the last readable versions of some files. Only if the device "
+		  "with their new versions is gone for good, restore them",
+		  FIX_RESTORE_UNREADABLE, folder);
+	problem_mark_last_resort(problem);
+}
+
 void show_space_offer_erasure(json_t *problem, const char *label, struct show_space_history history,
 			      const char *folder)
 {
-	const bool needs_force = history.held + history.held_recent > history.bytes / 2;
-	char text[512];
+	const enum erasure_kind kind = choose_erasure(history).kind;
+	char text[640];
 
-	(void)snprintf(text, sizeof(text), "%s%s, run", label,
-		       needs_force
-			       ? ", although their replacements may have no second copy or be lost"
-			       : "");
-	if (!needs_force) {
+	if (kind == ERASURE_UNSAFE) {
+		offer_restore_first(problem, folder);
+		return;
+	}
+	(void)snprintf(
+		text, sizeof(text), "%s%s, run", label,
+		kind == ERASURE_PLAIN
+			? ""
+			: ", although their replacements may have no second copy or be lost");
+	if (kind == ERASURE_PLAIN) {
 		fix_offer(problem, text, FIX_ERASE_HISTORY, folder, "0");
 		return;
 	}
-	if (history.held > history.bytes / 2) /* The recent versions can stay. */
-		fix_offer(problem, text, FIX_ERASE_UNDELIVERED, folder);
-	else
-		fix_offer(problem, text, FIX_ERASE_ALL_HISTORY, folder);
+	fix_offer(problem, text,
+		  kind == ERASURE_HELD ? FIX_ERASE_UNDELIVERED : FIX_ERASE_ALL_HISTORY, folder);
+	problem_mark_last_resort(problem);
+}
+
+/* Add the command that erases the expired versions of all holds, unless that is unsafe. */
+static void offer_end_of_holds(json_t *problem, const char *label, const json_t *space,
+			       const char *folder)
+{
+	if (field_flag(json_object_get(space, "retained"), "has_last_readable")) {
+		offer_restore_first(problem, folder);
+		return;
+	}
+	fix_offer(problem, label, FIX_ERASE_UNDELIVERED, folder);
 	problem_mark_last_resort(problem);
 }
 
@@ -247,11 +319,11 @@ void show_space_offer_gc(json_t *problem, const json_t *space, const char *folde
 {
 	const json_t *blocker = erasure_blocker(space);
 	const json_t *retained = json_object_get(space, "retained");
-	const struct show_space_history history = {.bytes = field_number(space, "history"),
-						   .held = field_number(retained, "undelivered") +
-							   field_number(retained, "last_deletions"),
-						   .held_recent =
-							   field_number(retained, "held_recent")};
+	const struct show_space_history history = {
+		.bytes = field_number(space, "history"),
+		.held = held_bytes(retained),
+		.held_recent = field_number(retained, "held_recent"),
+		.has_last_readable = field_flag(retained, "has_last_readable")};
 	char label[200] = "To erase removed files and old versions for good";
 
 	if (!blocker) {
@@ -415,9 +487,8 @@ static void report_hold(json_t *problems, const json_t *hold, const json_t *fold
 	offer_whole_state(p, hold, folder);
 	if (!field_flag(hold, "overdue"))
 		return;
-	fix_offer(p, "To erase the old versions for good, run", FIX_ERASE_UNDELIVERED,
-		  field_text(folder, "name"));
-	problem_mark_last_resort(p);
+	offer_end_of_holds(p, "To erase the old versions for good, run",
+			   json_object_get(folder, "space"), field_text(folder, "name"));
 }
 
 static void report_last_deletions(json_t *problems, const json_t *space, const char *folder)
@@ -432,21 +503,20 @@ static void report_last_deletions(json_t *problems, const json_t *space, const c
 				format_bytes(bytes).text);
 
 	problem_explain(p, "Their replacements may have been lost with that device.");
-	fix_offer(p, "To erase them for good, run", FIX_ERASE_UNDELIVERED, folder);
-	problem_mark_last_resort(p);
+	offer_end_of_holds(p, "To erase them for good, run", space, folder);
 }
 
 void show_space_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *space = json_object_get(folder, "space");
 	const bool is_full = field_flag(folder, "disk_full") || field_flag(folder, "cache_full") ||
-			     field_text(folder, "streaming")[0];
+			     field_flag(folder, "no_room") || field_text(folder, "streaming")[0];
 	const char *key = is_full && erasure_blocker(space) ? "retained_if_erased" : "retained";
 	const json_t *holds = json_object_get(space, "undelivered");
 
 	for (size_t i = 0; i < json_array_size(holds); i++)
 		report_hold(problems, json_array_get(holds, i), folder);
-	if (is_full || field_flag(folder, "no_room"))
+	if (is_full)
 		report_last_deletions(problems, space, field_text(folder, "name"));
 	check_streaming(problems, folder);
 	report_early_thinning(problems, folder);

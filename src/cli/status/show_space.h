@@ -23,9 +23,18 @@ struct show_space_history { /* in bytes */
 	/* The parts that gc erases only by force, because their replacements have not arrived: */
 	uint64_t held; /* expired */
 	uint64_t held_recent; /* not yet expired */
+	bool has_last_readable; /* force would erase the last readable version of a file */
+	const json_t *if_erased; /* "retained_if_erased", or NULL if that was not measured */
 };
 
-/* Add the gc command that erases most of a history.  The label is continued by ", run". */
+/* Return an absent member for which "gc --older-than 0" would have to leave contents, or NULL. */
+const json_t *show_space_erasure_blocker(const json_t *if_erased);
+
+/* Return the bytes that the command of show_space_offer_erasure() can free. */
+uint64_t show_space_erasable_bytes(struct show_space_history history);
+
+/* Add the gc command that erases most of a history.  The label is continued by ", run".  If that
+ * command would erase a last readable version, add the restore that must come first instead. */
 void show_space_offer_erasure(json_t *problem, const char *label, struct show_space_history history,
 			      const char *folder);
 

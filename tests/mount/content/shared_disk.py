@@ -166,7 +166,7 @@ def the_message_names_the_deleted_files_that_would_make_room(make):
         os.unlink(desk.path("backup"))
         add_films(desk, 14 * MIB)
         await_stop(nas)
-        eventually(lambda: "in docs take about 14." in shown(desk), what="the hint")
+        eventually(lambda: "old versions in docs may take" in shown(desk), what="the hint")
         assert "peerfs gc" not in shown(desk)  # "docs" may be another person's folder there.
         eventually(lambda: "peerfs gc docs --older-than" in shown(nas), what="the advice")
         fix = space_problems(nas, "films")["not_copying"]["fixes"][-1]

@@ -20,6 +20,9 @@
 #define ONLY_ON_DESK SAFETY("'copies':1,'only_on':[{'name':'desk','device':'desk'," SUM "}]")
 #define STOPPED ",'keeps':true,'keepers':1,'no_room':true,'streaming':'keep_free'"
 #define ERASABLE(facts) ",'erasable':[{'folder':'old films'," facts "}]"
+#define AWAY "{'name':'laptop','device':'laptop','why':'absent','admin':'nas'}"
+#define IF_ERASED(facts) ",'retained_if_erased':{" facts ",'members':[" AWAY "]}"
+#define FULL_HERE MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK
 #define HERE_COMMANDS                                                                              \
 	"peerfs status --verbose films;peerfs store move films DIR;"                               \
 	"peerfs config set folder.films.keep_free SIZE;peerfs keep films none;"
@@ -40,10 +43,10 @@ static const struct {
 	 THERE_COMMANDS},
 	{MEMBERS(FULL_NAS) SAFETY("'unkept':{'this_device_only':{" SUM "}}")
 		 ERASABLE("'device':'nas','bytes':500"),
-	 "keeper_full warning;", "in old films take about 500 bytes", THERE_COMMANDS},
+	 "keeper_full warning;", "in old films may take much of its space", THERE_COMMANDS},
 	{MEMBERS(FULL_NAS) ",'keeps':true" ONLY_HERE ERASABLE(
 		 "'device':'nas','bytes':500,'held':500"),
-	 "keeper_full warning;", "in old films take about 500 bytes", THERE_COMMANDS},
+	 "keeper_full warning;", "in old films may take much of its space", THERE_COMMANDS},
 	{MEMBERS(FULL_NAS) ",'keeps':true" ONLY_HERE ERASABLE("'device':'nas','bytes':499"),
 	 "keeper_full warning;", "Free some space there", THERE_COMMANDS},
 	{MEMBERS(FULL_NAS) SAFETY("'unkept':{'unconfirmed':{" SUM "}}"),
@@ -56,7 +59,7 @@ static const struct {
 	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK ERASABLE("'bytes':900,'held':800"),
 	 "not_copying error;", "no second copy", HERE_COMMANDS "peerfs gc 'old films' --force;"},
 	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK ERASABLE("'bytes':900,'held_recent':450"),
-	 "not_copying error;", "take 900 bytes. To erase",
+	 "not_copying error;", "To erase about 450 bytes of",
 	 HERE_COMMANDS "peerfs gc 'old films' --older-than 0;"},
 	{MEMBERS(KEEPER("desk", ""))
 		 STOPPED ONLY_ON_DESK ERASABLE("'bytes':900,'held':51,'held_recent':400"),
@@ -67,6 +70,35 @@ static const struct {
 	 "disk_full error;", "replacements may have no second copy",
 	 "peerfs evict PATH;df -h '';peerfs store move films DIR;"
 	 "peerfs gc films --older-than 0 --force;"},
+	{FULL_HERE ERASABLE("'bytes':900,'held':800,'has_last_readable':true"),
+	 "not_copying error;", "last readable versions",
+	 HERE_COMMANDS "peerfs restore --unreadable 'old films';"},
+	{FULL_HERE ERASABLE("'bytes':900,'held_recent':100,'has_last_readable':true"),
+	 "not_copying error;", "about 800 bytes",
+	 HERE_COMMANDS "peerfs gc 'old films' --older-than 0;"},
+	{LOW_CACHE HISTORY("'held_recent':900,'has_last_readable':true"), "low_space warning;",
+	 "last readable versions", LOW_COMMANDS "peerfs restore --unreadable films;"},
+	{MEMBERS(KEEPER("desk", ""))
+		 SAFETY("'copies':2") ",'space':{'retained':{'has_last_readable':true},"
+				      "'undelivered':[{'name':'desk','overdue':true}]}",
+	 "undelivered note;", "last readable versions",
+	 "peerfs restore /m --at 1970-01-01T00:00:00.000Z --to \"$(mktemp -d)\";"
+	 "peerfs restore --unreadable films;"},
+	{FULL_HERE ERASABLE("'bytes':900" IF_ERASED("'unacknowledged':900")), "not_copying error;",
+	 "cannot be erased until laptop connects", HERE_COMMANDS},
+	{FULL_HERE ERASABLE("'bytes':900,'held_recent':900" IF_ERASED("'last_deletions':900")),
+	 "not_copying error;", "cannot be erased until laptop connects", HERE_COMMANDS},
+	{FULL_HERE ERASABLE("'bytes':900" IF_ERASED("'unacknowledged':200,'conflicts':100")),
+	 "not_copying error;", "about 600 bytes",
+	 HERE_COMMANDS "peerfs gc 'old films' --older-than 0;"},
+	{FULL_HERE ERASABLE("'bytes':900" IF_ERASED("'mass_changes':900")), "not_copying error;",
+	 "stopped copying", HERE_COMMANDS},
+	{MEMBERS(KEEPER("desk", "") "," AWAY) STOPPED ONLY_ON_DESK ERASABLE("'bytes':900"),
+	 "not_copying error;", "before an absent computer was last connected",
+	 HERE_COMMANDS "peerfs gc 'old films' --older-than 0;"},
+	{MEMBERS(KEEPER("desk", ""))
+		 SAFETY("'copies':2") ",'space':{'thinned_early':{'file_count':1,'files':[]}}",
+	 "thinned_early note;", "has erased old versions;", "peerfs status --verbose films;"},
 	{MEMBERS(KEEPER("desk", "")) ",'working_set_no_space':2" SAFETY("'copies':2"),
 	 "cache_full note;", "the current contents of 2 recently used files do not fit",
 	 "peerfs du films;"},

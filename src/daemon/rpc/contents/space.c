@@ -180,6 +180,7 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 		object, "held_recent",
 		MIN(result->recent_held_size,
 		    bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] + bytes[COLLECT_ALERT]));
+	field_set_flag(object, "has_last_readable", result->has_fallbacks);
 	field_set_number(object, "clock", bytes[COLLECT_CLOCK]);
 	field_set_number(object, "conflicts", bytes[COLLECT_BASE]);
 	field_set_number(object, "held_changes", bytes[COLLECT_HELD]);
@@ -375,10 +376,15 @@ static bool run_dry_round(struct folder *f, int64_t older_than_ms)
 static bool is_short_of_space(struct folder *f)
 {
 	const uint64_t limit = host_policy(f->host).cache_size;
+	struct node_keeping keeping;
 	struct files_space space;
 
-	return host_health(f->host).disk_full ||
-	       (limit && !host_space(f->host, &space) && space.pack_bytes > limit / 2);
+	host_lock(f->host);
+	node_keeping(host_node(f->host), &keeping);
+	host_unlock(f->host);
+	if (keeping.no_room || host_health(f->host).disk_full)
+		return true;
+	return limit && !host_space(f->host, &space) && space.pack_bytes > limit / 2;
 }
 
 /* Describe what "gc --older-than 0" would have to leave.  Return NULL if that is not known, or if

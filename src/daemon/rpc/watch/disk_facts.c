@@ -103,6 +103,10 @@ static json_t *largest_history(const json_t *survey, const json_t *folder, const
 			 field_number(retained, "undelivered") +
 				 field_number(retained, "last_deletions"));
 	field_set_number(history, "held_recent", field_number(retained, "held_recent"));
+	field_set_flag(history, "has_last_readable", field_flag(retained, "has_last_readable"));
+	if (strcmp(keeper, SELF) == 0 && json_object_get(space, "retained_if_erased"))
+		field_set(history, "retained_if_erased",
+			  json_incref(json_object_get(space, "retained_if_erased")));
 	return history;
 }
 
