@@ -7,6 +7,7 @@
  */
 #include "codec/manifest.h"
 #include "daemon/rpc/entry_stamp.h"
+#include "daemon/rpc/history/source_fetch.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
@@ -319,6 +320,21 @@ static enum err send_all(const struct asked *a, const struct file_read_request *
 	return e == ERR_CANCELED ? ERR_OK : e;
 }
 
+static bool is_old_version(struct host *h, const struct file_read_request *r)
+{
+	struct view_attr attr;
+
+	if (!r->version.inc)
+		return false;
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	const bool is_current = view_is_shown(v, r->inode) && !view_stat(v, r->inode, &attr) &&
+				dot_compare(attr.version, r->version) == 0;
+
+	host_unlock(h);
+	return !is_current;
+}
+
 /* Write a range of a version to a pipe or socket.  Missing blocks are fetched. */
 static enum exits on_past_read(struct asked *a)
 {
@@ -335,13 +351,15 @@ static enum exits on_past_read(struct asked *a)
 	r.length = (uint64_t)length;
 	const enum err e = send_all(a, &r, (uint64_t)for_ms);
 
-	if (e)
-		return folders_failed(
-			&a->say, exits_of(e),
-			"cannot read the contents of %s: %s. To see which devices are "
-			"connected, run: peerfs peers",
-			a->path, err_text(e));
-	return EXIT_DONE;
+	if (!e)
+		return EXIT_DONE;
+	const bool may_be_thinned = e == ERR_UNREACHABLE && is_old_version(a->folder->host, &r);
+
+	return folders_failed(&a->say, exits_of(e),
+			      "cannot read the contents of %s: %s.%s To see which devices are "
+			      "connected, run: peerfs peers",
+			      a->path, err_text(e),
+			      may_be_thinned ? source_fetch_thinning_hint(a->folder->host) : "");
 }
 
 const struct method file_read_methods[] = {

@@ -8,6 +8,7 @@
 #include "daemon/rpc/history/meter.h"
 #include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/history/restore_wait.h"
+#include "daemon/rpc/history/source_fetch.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
@@ -19,8 +20,6 @@ static const char *reason_of(enum err e)
 {
 	if (e == ERR_NODATA)
 		return "the history has no version from that time";
-	if (e == ERR_UNREACHABLE)
-		return "the old contents could not be fetched";
 	if (e == ERR_STALE)
 		return "a program or another device changed it meanwhile";
 	return err_text(e);
@@ -30,9 +29,6 @@ static const char *advice_for(enum err e)
 {
 	if (e == ERR_ROFS)
 		return ". Restore it to a directory outside the folder with --to DIR.";
-	if (e == ERR_UNREACHABLE)
-		return ". No connected device has them, or this device is short of space. To see "
-		       "which, run: peerfs status";
 	if (e == ERR_REFUSED)
 		return ". Another device has claimed it. Run: peerfs claims";
 	if (e == ERR_BUSY)
@@ -84,6 +80,12 @@ static void explain(struct asked *a, const struct restore_plan *plan, char *to, 
 		(void)snprintf(to, size,
 			       "the old contents could not be fetched, and no keeper has them. If "
 			       "another device may have them, connect it and try again.");
+	else if (e == ERR_UNREACHABLE)
+		(void)snprintf(
+			to, size,
+			"the old contents could not be fetched. No connected device has them, "
+			"or this device is short of space.%s Run: peerfs status",
+			source_fetch_thinning_hint(a->folder->host));
 	/* If a closed file is in the way, no program is to blame. */
 	else if (e == ERR_BUSY && save_wait_find(a->folder, below, &a->unstored))
 		(void)snprintf(to, size, "%s", a->unstored.text);

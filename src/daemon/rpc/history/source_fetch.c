@@ -111,3 +111,15 @@ enum err source_fetch(struct host *h, struct plan_actions *list, uint64_t file,
 	list->contents = CONTENTS_NOT_KEPT;
 	return e;
 }
+
+const char *source_fetch_thinning_hint(struct host *h)
+{
+	struct node_keeping keeping;
+
+	host_lock(h);
+	node_keeping(host_node(h), &keeping);
+	host_unlock(h);
+	if (keeping.unreachable == keeping.keepers)
+		return "";
+	return " A full copy that lacked space may have thinned this old version.";
+}

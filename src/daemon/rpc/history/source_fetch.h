@@ -12,4 +12,8 @@
 enum err source_fetch(struct host *h, struct plan_actions *list, uint64_t file,
 		      struct eventcount_limits limits) MUST_USE;
 
+/* Return a sentence for the message about an old version that could not be fetched, with a leading
+ * space.  It is empty unless a keeper is reachable.  Call it without the folder lock. */
+const char *source_fetch_thinning_hint(struct host *h);
+
 #endif
