@@ -19,6 +19,8 @@
 #define COUNT_SHARE 25
 #define ANSWER_MS 50
 #define GRACE_USEC 3000000 /* after the deadline, for the answer to the last request */
+/* A full keeper may wait 20 seconds for a silent member, and btrfs shows freed space after 30. */
+#define ROOM_USEC 45000000
 
 static const struct {
 	const char *name; /* in the control protocol */
@@ -35,6 +37,7 @@ struct waiting {
 	unsigned copies;
 	struct waiting_limit *limit;
 	json_t *resume; /* from the previous answer, for the next request; or NULL */
+	uint64_t full_since_usec; /* every answer since then has reported a full keeper; or 0 */
 
 	struct progress bar;
 	struct ctl ctl; /* for "progress"; its descriptor is -1 until the first request */
@@ -141,6 +144,16 @@ enum exits waiting_ask(const char *method, json_t *take_parameters, struct waiti
 	return limit->is_unanswered ? EXIT_TIME : client_result(e, answer, ret);
 }
 
+/* Return true if the next request is to go on waiting although a keeper is full. */
+static bool awaits_room(const struct waiting *w)
+{
+	const uint64_t now = clock_usec();
+
+	if (!w->limit->awaits_room || now >= w->limit->deadline_usec)
+		return false;
+	return !w->full_since_usec || now < w->full_since_usec + ROOM_USEC;
+}
+
 /* Send one "wait" request.  Without checks, the keepers' promises are enough for "copies". */
 static enum exits ask(struct waiting *w, bool checks, bool *done)
 {
@@ -154,8 +167,14 @@ static enum exits ask(struct waiting *w, bool checks, bool *done)
 		field_set_signed(parameters, "timeout_ms", clock_timeout_ms(limit->deadline_usec));
 	if (w->resume)
 		field_set(parameters, "resume", w->resume);
+	if (awaits_room(w))
+		field_set_flag(parameters, "awaits_room", true);
 	const enum exits x = waiting_ask("wait", parameters, limit, &answer);
 
+	if (!field_flag(answer, "keeper_full"))
+		w->full_since_usec = 0;
+	else if (!w->full_since_usec)
+		w->full_since_usec = clock_usec();
 	w->resume = json_incref(json_object_get(answer, "resume"));
 	*done = field_flag(answer, "done");
 	(void)snprintf(limit->checking, sizeof(limit->checking), "%s",
@@ -178,7 +197,8 @@ static enum exits wait_until(struct waiting *w)
 		}
 		if (x || done)
 			return x;
-		if (clock_usec() >= w->limit->deadline_usec)
+		/* If a keeper is full, one more request fails with that reason. */
+		if (clock_usec() >= w->limit->deadline_usec && !w->full_since_usec)
 			return EXIT_TIME;
 		if (has_bar && !show_progress(w)) {
 			has_bar = false;

@@ -19,6 +19,7 @@ enum waiting_goal {
 
 struct waiting_limit {
 	uint64_t deadline_usec; /* of clock_usec(), or UINT64_MAX */
+	bool awaits_room; /* give a full keeper some time to thin its history */
 
 	/* After EXIT_TIME: */
 	bool is_unanswered; /* the daemon has not answered the last request */

@@ -136,7 +136,8 @@ enum exits wait_command_run(const struct wait_command *a)
 	if (a->path && !path)
 		return x;
 	struct waiting_limit limit = {.deadline_usec =
-					      a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX};
+					      a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX,
+				      .awaits_room = true};
 
 	x = a->copies ? wait_with_personal_files(a, path, copies, &limit)
 		      : wait_for_goals(a, path, copies, &limit);

@@ -11,6 +11,8 @@
  * bad sector: only the commands that delete data have each block read.  The check ends with
  * the client's timeout.  A keeper that has sent nothing by then counts as an absent one does.
  *
+ * A full keeper may be about to thin its history.  The client decides how long it waits for that.
+ *
  * The sealed copy of a personal file is an attribute of the root, so a keeper has it with the
  * names. The command has the file sealed first, and checks that somebody can open the copy.
  *
@@ -56,6 +58,8 @@ struct wait { /* one request */
 	uint32_t copies;
 	uint64_t deadline_usec; /* of the client, or UINT64_MAX */
 	uint64_t began_usec; /* of the client's first request */
+	bool awaits_room; /* a full keeper that can make room is no reason to fail */
+	bool has_full_keeper; /* the last test has found that one is needed */
 	struct silence silence;
 	uint64_t awaited; /* blocks */
 	char checking[MEMBER_NAME_MAX + 1]; /* a keeper whose check has not finished, or "" */
@@ -186,7 +190,7 @@ static enum exits refuse_undecided(const struct wait *w, struct folders_say *say
 
 /* ---- copies ---- */
 
-static enum exits explain_shortage(const struct wait *w, uint32_t keepers, struct folders_say *say)
+static enum exits explain_shortage(struct wait *w, uint32_t keepers, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
 	const uint32_t copies = w->copies;
@@ -199,13 +203,21 @@ static enum exits explain_shortage(const struct wait *w, uint32_t keepers, struc
 				      p->f->name);
 	if (w->demand == GRADE_PASSED) /* Only a keeper's check is missing, which needs no space. */
 		return EXIT_TIME;
-	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
-		if (m->is_full && --keepers < copies)
+	uint32_t awaited = 0;
+
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_full)
+			continue;
+		if (w->awaits_room && m->role != ROLE_HELPER) /* A helper thins nothing. */
+			awaited++;
+		else if (--keepers < copies)
 			return folders_failed(
 				say, EXIT_FALSE,
 				"cannot wait for %s: the keeper %s is full. To see its "
 				"limits, run on %s: peerfs status",
 				format_count(copies, "copy", "copies").text, m->name, m->name);
+	}
+	w->has_full_keeper = keepers < copies + awaited;
 	return EXIT_TIME;
 }
 
@@ -251,6 +263,7 @@ static enum exits test_copies(struct wait *w, struct folders_say *say)
 	const struct shortage_query query = {p->f->host, w->copies, w->demand, w->silent};
 	struct node_keeping k;
 
+	w->has_full_keeper = false;
 	if (shortage_is_ruled_out(&query, &k))
 		return refuse_undecided(w, say);
 	if (k.keepers < w->copies)
@@ -688,6 +701,8 @@ static enum exits wait_for_folders(struct wait *w)
 				      "%sEverything else has arrived. Run: peerfs status",
 				      w->lost.text);
 	a->result = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)w->awaited);
+	if (x == EXIT_TIME && w->has_full_keeper)
+		field_set_flag(a->result, "keeper_full", true);
 	if (w->checking[0])
 		tell_put(a->result, "checking", w->checking);
 	if (w->goal->flushes)
@@ -712,6 +727,7 @@ static enum exits on_wait(struct asked *a)
 	w->asked = a;
 	w->goal = find_goal(what);
 	w->copies = (uint8_t)method_integer(a, "copies");
+	w->awaits_room = field_flag(a->parameters, "awaits_room");
 	w->deadline_usec = deadline_of(a);
 	w->began_usec = beginning_of(a);
 	read_resume(w);
