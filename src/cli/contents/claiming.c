@@ -142,7 +142,9 @@ static bool await_local_turn(const struct job *j, uint64_t ms)
 
 static enum exits refuse_unconfirmed(const struct job *j, const json_t *answer)
 {
-	const char *absent = names(answer, "disconnected");
+	/* While too few are connected, the connected ones have not been asked. */
+	const bool lacks_only_absent = !field_flag(answer, "awaits_connected") &&
+				       json_array_size(json_object_get(answer, "disconnected"));
 
 	if (field_flag(answer, "quarantine"))
 		return client_fail(
@@ -152,7 +154,7 @@ static enum exits refuse_unconfirmed(const struct job *j, const json_t *answer)
 			j->path);
 	return client_fail(
 		EXIT_TIME, "cannot claim %s: no confirmation from %s. %s", j->path,
-		absent[0] ? absent : names(answer, "unconfirmed"),
+		names(answer, lacks_only_absent ? "disconnected" : "unconfirmed"),
 		j->via ? "Run: peerfs peers"
 		       : "More than half of the writers must confirm. To ask only one device, "
 			 "give every job the same --via DEVICE.");

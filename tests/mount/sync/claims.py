@@ -499,6 +499,12 @@ def a_command_needs_a_majority_of_the_writers(make):
     increment(b)
     increment(a)
     assert read(a.path("f")) == b"3\n"
+    pid = b.pid()
+    with barrier.off():
+        freeze(pid)
+        a.run("claim", a.path("f"), "--timeout", "0.1", "--", "true", code=7)
+        os.kill(pid, signal.SIGCONT)
+    assert "no confirmation from beta, gamma. More than half" in a.error
     pause(b)
     for device, others in (a, "beta, gamma"), (b, "alpha, gamma"):
         device.run("claim", device.path("f"), "--timeout", "0.1", "--", "true", code=7)

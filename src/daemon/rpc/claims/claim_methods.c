@@ -77,6 +77,7 @@ static enum claim_verdict count_witnesses(struct request *r, int64_t now_ms)
 	const bool is_enough = verdict == CLAIM_CONFIRMED && quorum != CLAIM_ASKS_CONNECTED;
 
 	name_unconfirmed(r, quorum, is_enough ? 0 : count);
+	field_set_flag(r->answer, "awaits_connected", verdict == CLAIM_AWAITS_WITNESSES);
 	field_set_flag(r->answer, "quarantine", claims_may_be_hidden(n));
 	return verdict;
 }
