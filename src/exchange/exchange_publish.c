@@ -211,6 +211,11 @@ bool exchange_publish_turn(struct exchange_publisher *p,
 			put_held(report, folders[s].queue);
 		if (side->reached && s == EXCHANGE_OURS)
 			put_earlier(report, state);
+		/* The guest's private paths concern the members only when they stop a retirement.
+		 */
+		if (s == EXCHANGE_OURS && folders[s].queue->trees.is_closed[EXCHANGE_THEIRS])
+			field_set_number(report, "his_held_count",
+					 field_number(state, "his_held_count"));
 		has_sent &= send_report(side, &folders[s], folders[EXCHANGE_THEIRS].id, report);
 	}
 	return has_sent;

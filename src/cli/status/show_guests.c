@@ -32,11 +32,15 @@ static json_t *describe(json_t *share)
 	const struct phrase date = show_dates_format(field_number(share, "until_ms"));
 	const bool is_active = field_is(share, "state", "active");
 	const bool is_unused = is_active && show_crossing_is_unused(share);
-	json_t *text = json_sprintf(
-		"%s%s%s %s ", is_active ? "" : "no longer ", is_unused ? "prepared" : "shared",
-		is_active && field_is(share, "role", "reader") ? " read-only" : "",
-		is_unused ? "for" : "with");
+	json_t *text = json_string("");
 
+	if (field_is(share, "state", "retiring"))
+		wording_append(text, "being withdrawn from ");
+	else
+		wording_append(text, "%s%s%s %s ", is_active ? "" : "no longer ",
+			       is_unused ? "prepared" : "shared",
+			       is_active && field_is(share, "role", "reader") ? " read-only" : "",
+			       is_unused ? "for" : "with");
 	if (field_flag(share, "named"))
 		wording_append(text, "the guest %s", field_text(share, "guest"));
 	else
@@ -315,30 +319,74 @@ static void report_end(json_t *problems, const json_t *share)
 	json_t *p = problem_add(problems, PROBLEM_GUEST_ENDED, "%s is %s",
 				field_text(share, "place"), field_text(share, "text"));
 
-	if (field_is(share, "state", "retiring") && !field_flag(share, "mine")) {
-		problem_explain(p, "%s brings in the guest's remaining changes when it is on.",
-				field_text(share, "computer"));
-		offer_retirement(p, share, "If this stays, run there");
-		return;
-	}
-	const json_t *awaited = json_object_get(share, "awaited");
-	json_auto_t *names = json_string("");
-
-	for (size_t i = 0; i < json_array_size(awaited); i++)
-		wording_append(names, "%s%s", i ? ", " : "",
-			       field_text(json_array_get(awaited, i), "name"));
-	if (json_array_size(awaited))
-		problem_explain(p,
-				"The guest's folder stays until this computer has heard from %s, "
-				"which may have more of the guest's work.",
-				json_string_value(names));
 	if (!field_flag(share, "revoked"))
 		problem_fix(p, "To resume", "peerfs until %s DATE %s", guest_word(share),
 			    folder_word(share));
+	offer_retirement(p, share, "To bring in the rest, and remove the guest's folder");
+}
+
+/* Return new sentences about the guest's work that cannot cross.  They may be empty. */
+static json_t *explain_remains(const json_t *share)
+{
+	const json_t *exchange = show_crossing_state(share);
+	const uint64_t held_count = field_number(exchange, "his_held_count");
+	json_auto_t *pause = show_guests_explain_pause(share);
+	json_auto_t *stuck = show_guests_name_paths(exchange, "stuck");
+	json_auto_t *held = show_guests_name_paths(exchange, "his_held");
+	json_t *text = json_string("");
+
+	if (pause)
+		wording_append(text, "%s ", json_string_value(pause));
+	if (json_string_length(stuck))
+		wording_append(text, "These paths cannot cross: %s. ", json_string_value(stuck));
+	if (held_count && held)
+		wording_append(text, "The guest's folder has %s that never crossed%s%s. ",
+			       format_count(held_count, "private path", "private paths").text,
+			       json_string_length(held) ? ": " : "", json_string_value(held));
+	return text;
+}
+
+/* Only the inviting computer knows the members that it waits for. */
+static void append_awaited(json_t *text, const json_t *share)
+{
+	const json_t *awaited = json_object_get(share, "awaited");
+	const size_t count = json_array_size(awaited);
+
+	for (size_t i = 0; i < count; i++)
+		wording_append(text, "%s%s",
+			       i ? ", "
+				 : "The guest's folder stays until this computer has heard from ",
+			       field_text(json_array_get(awaited, i), "name"));
+	if (count)
+		wording_append(text, ", which may have more of the guest's work. ");
+}
+
+static void report_retirement(json_t *problems, const json_t *share)
+{
+	const char *computer = field_text(share, "computer");
+	json_auto_t *text = explain_remains(share);
+	json_auto_t *label = json_sprintf("To finish it, run on %s", computer);
+	json_t *p = problem_add(
+		problems, json_string_length(text) ? PROBLEM_GUEST_STUCK : PROBLEM_GUEST_ENDED,
+		"the retirement of the guest %s from %s is not complete",
+		field_text(share, "guest"), field_text(share, "place"));
+
+	append_awaited(text, share);
+	if (!field_flag(share, "revoked"))
+		wording_append(
+			text,
+			"Each of the guest's computers keeps its access until %s has fetched "
+			"its last work.",
+			computer);
+	else
+		wording_append(text, "%s brings in the guest's remaining changes.", computer);
+	problem_explain(p, "%s", text ? json_string_value(text) : "");
+	if (field_flag(share, "mine") &&
+	    field_is(show_crossing_state(share), "pause", "mass_change"))
+		offer_resumption(p, share);
 	offer_retirement(p, share,
-			 json_array_size(awaited)
-				 ? "To stop waiting"
-				 : "To bring in the rest, and remove the guest's folder");
+			 label && !field_flag(share, "mine") ? json_string_value(label)
+							     : "To finish it");
 }
 
 /* A guest of a whole folder who has become a member has two places to work. */
@@ -400,6 +448,8 @@ void show_guests_diagnose(json_t *problems, const json_t *folder, const json_t *
 			check_earlier(problems, share);
 		if (field_is(share, "state", "lost"))
 			report_loss(problems, share, may_end);
+		else if (field_is(share, "state", "retiring"))
+			report_retirement(problems, share);
 		else if (may_end && is_active)
 			check_promotion(problems, share, members);
 		else if (may_end)

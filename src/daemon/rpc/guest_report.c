@@ -13,10 +13,15 @@ struct known_key {
 };
 
 static const struct known_key report_keys[] = {
-	{"pause", JSON_STRING},       {"branch", JSON_STRING},
-	{"author", JSON_STRING},      {"stuck_count", JSON_INTEGER},
-	{"held_count", JSON_INTEGER}, {"earlier_count", JSON_INTEGER},
-	{"unused", JSON_TRUE},        {},
+	{"pause", JSON_STRING},
+	{"branch", JSON_STRING},
+	{"author", JSON_STRING},
+	{"stuck_count", JSON_INTEGER},
+	{"held_count", JSON_INTEGER},
+	{"earlier_count", JSON_INTEGER},
+	{"unused", JSON_TRUE},
+	{"his_held_count", JSON_INTEGER},
+	{},
 };
 static const struct known_key item_keys[] = {
 	{"path", JSON_STRING},

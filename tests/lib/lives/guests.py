@@ -79,6 +79,11 @@ def revoke_guest(world, by):
     guest.removal = "revoked"
 
 
+def has_held_files(inviter):
+    """Return true if a retirement waits until somebody has seen the guest's held-back files."""
+    return "that never crossed" in " ".join(inviter.run("status", code=None).split())
+
+
 @step(2, lambda world: [(by, way) for by, in enders(world) for way in ("plainly", "keepers-first")])
 def retire_guest(world, by, way):
     guest, inviter = world.share.guest, world.share.inviter
@@ -87,8 +92,12 @@ def retire_guest(world, by, way):
             inviter.run("retire", keeper.name, GUEST_FOLDER, "--force")
     with user.watched(inviter):
         user.answer_all(user.start(by, "retire", GUEST))
-        eventually(lambda: guest.status()["retired"] and GUEST_FOLDER not in inviter.folders(),
+        eventually(lambda: guest.status()["retired"], what="the end of the guest's access")
+        eventually(lambda: GUEST_FOLDER not in inviter.folders() or has_held_files(inviter),
                    what="the end of the share")
+        if GUEST_FOLDER in inviter.folders():
+            user.answer_all(user.start(inviter, "retire", GUEST))
+        assert GUEST_FOLDER not in inviter.folders()
     guest.removal = "retired"
     for computer in world.members():
         computer.backup = None  # It has the guest's folder.

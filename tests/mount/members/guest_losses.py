@@ -2,12 +2,13 @@
 """What an invitation keeps from a guest, and how his access ends if its computer is lost."""
 
 import os
+import shutil
 import signal
 
 import pytest
 
 from devices import eventually, helper, read, write
-from exchanges import Share, put
+from exchanges import Share, files_in, put
 from findings import problems_in
 from papers import make_own, owners
 from terminal import Terminal
@@ -86,6 +87,16 @@ def awaited(ann):
 
 
 @helper
+def await_unfinished(device, cause):
+    """Wait until the status says why the retirement is not complete, and how to finish it."""
+    def status():
+        return " ".join(device.run("status", code=None).split())
+
+    eventually(lambda: "is not complete" in status() and cause in status(), what=cause)
+    assert "peerfs retire dan logo-shared" in status() and "no longer shared" not in status()
+
+
+@helper
 def deliver_only_to_the_nas(ann, dan):
     ann.stop()
     write(dan.path("final"), b"final")
@@ -142,8 +153,9 @@ def another_admin_gives_up_his_unsent_work_only_after_a_yes(make):
     eventually(lambda: nas.status("logo-shared")["connected"] == 1)
     said = Terminal(nas, "retire", "dan").expect("anyway? [y/N]").type("\n").finish(FAILED)
     assert "dan is not connected" in said and nas.status()["guests"][0]["state"] == "active"
-    nas.run("retire", "dan")  # A script cannot be asked.
+    assert "ordered, but not complete" in nas.run("retire", "dan")  # A script cannot be asked.
     eventually(lambda: awaited(ann) == ["dan"])
+    await_unfinished(nas, "keeps its access")
     dan.run("resume")
     eventually(lambda: "logo-shared" not in folders(ann) and dan.status()["retired"])
     assert read(ann.path("logo", "final")) == b"final"
@@ -298,9 +310,66 @@ def a_retirement_that_has_failed_is_tried_again(make):
     write(dan.path("final"), b"final")
     nas.run("retire", "dan")
     eventually(lambda: ann.log_text().count("the guest's folder was not removed") >= 3)
+    eventually(lambda: dan.status()["retired"])
+    await_unfinished(nas, "cannot be read")
     os.chmod(ann.path("logo"), 0o755)
-    eventually(lambda: "logo-shared" not in folders(ann) and dan.status()["retired"])
+    eventually(lambda: "logo-shared" not in folders(ann))
     assert read(ann.path("logo", "final")) == b"final"
+
+
+@pytest.mark.slow(4)
+def a_held_back_file_keeps_the_folder_but_not_the_guests_access(make):
+    ann, nas, dan = studio(make)
+    put(dan.dir, {".gitignore": b"*.log\n"})
+    eventually(lambda: os.path.exists(ann.path("logo", ".gitignore")))
+    put(dan.dir, {"run.log": b"log", "final": b"final"})
+    nas.run("retire", "dan")
+    eventually(lambda: dan.status()["retired"])
+    await_unfinished(nas, "1 private path that never crossed")
+    await_unfinished(ann, "never crossed: run.log")
+    ann.run("until", "dan", "never", code=REFUSED)
+    ann.run("retire", "dan", "logo-shared")
+    assert read(ann.path("logo", "final")) == b"final" and read(dan.path("run.log")) == b"log"
+    eventually(lambda: folders(nas) == [nas.folder_name])
+
+
+@pytest.mark.parametrize("decision, left", [("accept", 0), ("reject", 30)])
+@pytest.mark.slow(4)
+def a_retirement_leaves_a_mass_deletion_to_the_members(make, decision, left):
+    ann, nas, dan = studio(make)
+    put(ann.path("logo"), {f"photos/{k}": b"%d" % k for k in range(30)})
+    eventually(lambda: dan.status()["files"] == 31)
+    dan.go_offline()
+    shutil.rmtree(dan.path("photos"))
+    eventually(lambda: dan.status()["alerts"])
+    nas.run("retire", "dan")
+    dan.run("resume")
+    eventually(lambda: dan.status()["retired"])
+    await_unfinished(ann, f"peerfs {decision} dan logo-shared")
+    assert len(os.listdir(ann.path("logo", "photos"))) == 30
+    ann.run(decision, "dan", "logo-shared")
+    eventually(lambda: "logo-shared" not in folders(ann))
+    assert len(files_in(ann.path("logo"))) == 1 + left
+
+
+@pytest.mark.slow(4)
+def an_absent_computer_of_the_guest_keeps_no_other_one_in(make):
+    ann, nas, dan = studio(make)
+    tablet = make("tablet")
+    tablet.folder_name = "logo-shared"
+    tablet.run("join", ann.run("invite", "logo-shared", "--print", "--for", "dan").strip(),
+               tablet.dir)
+    eventually(lambda: os.path.exists(tablet.path("brief")))
+    tablet.go_offline()
+    write(tablet.path("sketch"), b"sketch")
+    write(dan.path("final"), b"final")
+    nas.run("retire", "dan")
+    eventually(lambda: dan.status()["retired"])
+    await_unfinished(ann, "has heard from tablet")
+    tablet.run("resume")
+    eventually(lambda: "logo-shared" not in folders(ann) and tablet.status()["retired"])
+    assert (read(ann.path("logo", "final")), read(ann.path("logo", "sketch"))) == (
+        b"final", b"sketch")
 
 
 @pytest.mark.parametrize("role", ["admin", "writer"])

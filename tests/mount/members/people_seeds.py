@@ -46,7 +46,7 @@ STORIES = {
         "invite_guest ann1; go_offline dan1; guest_renames; come_back dan1; "
         "retire_guest ann1 plainly",
     "a_guests_result_is_ignored":
-        "invite_guest ann1; guest_saves_ignored",
+        "pair_own ann1 keep; invite_guest ann1; guest_saves_ignored; retire_guest ann2 plainly",
     "a_restored_inviter":
         "add_nas ann1; invite_guest ann1; back_up ann1; label ann1 ann1 ann; restore_backup ann1; "
         "come_back ann1; label ann1 ann1 nothing",  # The last round lets any old version arrive.

@@ -72,16 +72,30 @@ static enum exits revoke_guest(const struct call *call, const json_t *share)
 	return EXIT_DONE;
 }
 
+/* Return why the guest's access cannot come back, or NULL. */
+static const char *explain_end(const json_t *share)
+{
+	if (field_flag(share, "revoked"))
+		return "the guest was revoked";
+	if (field_is(share, "state", "lost"))
+		return "the exchange has been lost";
+	if (!field_is(share, "state", "retiring") || !field_flag(share, "joined"))
+		return nullptr;
+	json_auto_t *computers = guest_terms_computers(share, false);
+
+	return json_array_size(computers) ? nullptr : "the guest's computers were retired";
+}
+
 static enum exits check_resumable(const json_t *share)
 {
-	if (!field_flag(share, "revoked") && !field_is(share, "state", "lost"))
+	const char *end = explain_end(share);
+
+	if (!end)
 		return EXIT_DONE;
 	return client_fail(EXIT_REFUSED,
 			   "cannot change the access of %s to %s: %s. To share it again, run: "
 			   "peerfs invite DIR",
-			   field_text(share, "guest"), field_text(share, "place"),
-			   field_flag(share, "revoked") ? "the guest was revoked"
-							: "the exchange has been lost");
+			   field_text(share, "guest"), field_text(share, "place"), end);
 }
 
 static enum exits set_date(const struct call *call, const json_t *share)

@@ -13,6 +13,8 @@
  *     Otherwise the exchange would finish the retirement after Ctrl-C.
  * I6  Each of the guest's computers that can write answers during the command, or is given up as
  *     in I2.  A session is no answer, because it outlasts a dead connection.
+ * I7  A retirement that nobody watches retires each of the guest's computers once that has sent
+ *     its work.  Whatever else it waits for delays only the removal of the folder.
  */
 #include "cli/members/share/guest_retire.h"
 #include "cli/client/catch_up.h"
@@ -200,6 +202,13 @@ static enum exits check_awaited(struct retirement *r, const struct paths *paths)
 			   "gives that work up.");
 }
 
+static enum exits retire_computer(const json_t *computer, bool is_fetched)
+{
+	return guest_terms_call(
+		"retire", computer,
+		json_pack("{s:b, s:I}", "fetched", is_fetched, "ticket", last_copies_ticket()));
+}
+
 /* Retire the guest's computers, after fetching what they have saved since hear_guest(). */
 static enum exits retire_computers(const struct retirement *r)
 {
@@ -212,9 +221,7 @@ static enum exits retire_computers(const struct retirement *r)
 		x = last_copies_fetch(field_text(computer, "device"),
 				      field_text(computer, "folder"), &has_begun);
 		if (!x)
-			x = guest_terms_call("retire", computer,
-					     json_pack("{s:b, s:I}", "fetched", has_begun, "ticket",
-						       last_copies_ticket()));
+			x = retire_computer(computer, has_begun);
 	}
 	return x;
 }
@@ -234,7 +241,8 @@ static enum exits drain(struct retirement *r)
 	if (x)
 		return x;
 	supervisor_wake(&paths);
-	x = bring_in(r);
+	if (r->witness != WITNESS_NONE) /* I7 */
+		x = bring_in(r);
 	if (!x)
 		x = check_awaited(r, &paths);
 	if (!x) /* That may have found a further computer. */
@@ -245,6 +253,27 @@ static enum exits drain(struct retirement *r)
 		(void)set_retiring(r, false);
 	r->is_provisional = false;
 	return x ? x : bring_in(r); /* I1 */
+}
+
+/* Retire those of the guest's computers that answer, although the others are awaited (I7).  Fails
+ * if a connected one remains. */
+static enum exits retire_answering(const json_t *share)
+{
+	json_auto_t *computers = guest_terms_computers(share, false);
+	enum exits failure = EXIT_DONE;
+
+	for (size_t i = 0; i < json_array_size(computers); i++) {
+		const json_t *computer = json_array_get(computers, i);
+
+		if (!wording_is_reachable(computer))
+			continue;
+		const bool has_answered = last_copies_hear(field_text(computer, "device"),
+							   field_text(computer, "folder"));
+		const enum exits x = has_answered ? retire_computer(computer, true) : EXIT_TIME;
+
+		failure = x ? x : failure;
+	}
+	return failure;
 }
 
 static enum exits retire_here(const char *id, bool force, enum witness witness)
@@ -259,12 +288,14 @@ static enum exits retire_here(const char *id, bool force, enum witness witness)
 	if (witness == WITNESS_NONE && !field_is(share, "state", "retiring"))
 		return EXIT_DONE;
 	if (witness == WITNESS_NONE && json_array_size(json_object_get(share, "awaited"))) /* I4 */
-		return EXIT_DONE;
+		return retire_answering(share);
 	json_auto_t *computers = guest_terms_computers(share, false);
 	json_auto_t *given_up = force ? list_remains(share, &has_work) : nullptr;
 	struct retirement r = {share, computers, settled, witness, named, .is_drained = false};
 	enum exits x = force ? EXIT_DONE : drain(&r);
 
+	if (x && witness == WITNESS_NONE)
+		(void)retire_answering(share);
 	print_lines(given_up);
 	if (!x)
 		x = guest_folder_remove(share, r.is_drained && !r.has_silent_computer);
@@ -364,10 +395,11 @@ static enum exits retire_elsewhere(const json_t *share, bool force)
 
 	if (x)
 		return x;
-	output_say("%s is no longer shared with %s once %s has heard of it. That computer then "
-		   "waits for the computers that may have more of the guest's work, brings in the "
-		   "rest, and removes the guest's folder.",
-		   field_text(share, "place"), field_text(share, "guest"),
+	output_say("The retirement of %s from %s is ordered, but not complete. %s carries it out: "
+		   "it fetches the last work from each of the guest's computers, ends that "
+		   "computer's access, and removes the guest's folder. To see what it still waits "
+		   "for, run: peerfs status",
+		   field_text(share, "guest"), field_text(share, "place"),
 		   field_text(share, "computer"));
 	return EXIT_DONE;
 }
