@@ -10,7 +10,7 @@ import pytest
 from devices import eventually, helper, read, write
 from exchanges import Share, files_in, put
 from findings import problems_in
-from papers import make_own, owners
+from papers import make_own, owners, restoring
 from terminal import Terminal
 
 FAILED, REFUSED, LAST_COPY = 1, 9, 13
@@ -433,6 +433,22 @@ def a_keeper_takes_and_drops_only_the_guests_folder_unasked(make):
     eventually(lambda: ann.status("logo-shared")["connected"] == 2)
     ann.run("retire", "dan")
     eventually(lambda: folders(nas) == [nas.folder_name])
+
+
+@pytest.mark.slow(4)
+def a_recovered_computer_drops_the_folder_of_an_ended_share(make):
+    ann, dan, new = make("ann"), make("dan"), make("new")
+    ann.create()
+    put(ann.path("logo"), {"brief": b"brief"})
+    paper = ann.run("recovery", "--print", "--owner", ann.folder_name)
+    Share(ann, dan, "logo")
+    eventually(lambda: owners(ann)["logo-shared"])
+    new.run(*restoring(new, ann, paper))
+    assert read(new.path("logo", "brief")) == b"brief"
+    assert role_in_guest_folder(new) == "admin" and not new.status("logo-shared")["mount"]
+    ann.run("retire", "dan")
+    eventually(lambda: folders(new) == [new.folder_name])
+    new.run("wait", "--ready")
 
 
 @pytest.mark.slow(4)

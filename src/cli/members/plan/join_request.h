@@ -36,6 +36,8 @@ struct invite_join { /* texts are as typed, or NULL */
 	void (*confirmed)(void);
 	/* If set, it replaces join_request(), and an invitation only describes its folder. */
 	enum exits (*admit)(const struct folder_id *folder, const char *name, struct joined *ret);
+	/* If set, it returns true for a guest's folder.  A list gives that no place by itself. */
+	bool (*is_for_guest)(const struct folder_id *folder);
 };
 
 /* Join under a name, or under the folder's own if name is NULL.  Errors are reported.  The device

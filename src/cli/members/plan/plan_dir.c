@@ -341,6 +341,8 @@ enum exits plan_dir_choose(struct plan *p, struct plan_folder *f)
 		return EXIT_DONE;
 	if (f == p->folders && given->first_dir)
 		return take_dir(p, f, given->first_dir, PLAN_NO_OBSTACLE);
+	if (given->is_for_guest && given->is_for_guest(&f->invitation.folder))
+		return EXIT_DONE;
 	if (!given->dir && (given->no_mount || !mount_is_possible()))
 		return EXIT_DONE;
 	if (p->kind == PLAN_JOIN && !p->is_typed)

@@ -24,17 +24,20 @@
 #include "cli/client/peek.h"
 #include "cli/history/personal_question.h"
 #include "cli/members/address.h"
+#include "cli/members/join/guest_copies.h"
 #include "cli/members/join/join.h"
 #include "cli/members/paper/paper_folders.h"
 #include "cli/members/paper/sheet_words.h"
 #include "cli/members/recovery/paper_ask.h"
 #include "cli/members/recovery/sheet_session.h"
 #include "cli/members/share/guest_command.h"
+#include "cli/mounts/offer_hook.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "codec/features.h"
 #include "os/field.h"
+#include "replica/members/roster_guest.h"
 #include "replica/parts/peers/node_net.h"
 #include "replica/parts/peers/node_owner.h"
 #include "replica/parts/peers/node_people.h"
@@ -49,6 +52,7 @@ struct target { /* a folder that a key can recover */
 	struct folder_id id;
 	size_t key; /* its position on the page */
 	bool is_owner_key;
+	bool is_for_guest;
 	bool is_here; /* the daemon has the folder, and needs no invitation */
 	enum exits committed; /* the result of step 3 */
 };
@@ -201,6 +205,7 @@ static enum exits inspect(struct sheet_session *s)
 
 	host_lock(s->f->host);
 	t->is_owner_key = roster_owner_is(node_people_roster(host_node(s->f->host)), &s->key.pub);
+	t->is_for_guest = roster_guest_is_marked(node_people_roster(host_node(s->f->host)));
 	host_unlock(s->f->host);
 	if (t->is_owner_key && !has_roster)
 		return client_fail(EXIT_TIME, "%s has not sent its list of members. Try again",
@@ -764,6 +769,32 @@ static enum exits place_folders(struct restoring *r, struct invite_join *j)
 	return EXIT_DONE;
 }
 
+static bool is_for_guest(const struct folder_id *folder)
+{
+	const size_t index = find_target(&restoring, folder);
+
+	assert(index < restoring.count);
+	return restoring.targets[index].is_for_guest;
+}
+
+/* Let the guests' folders that were just joined go when their shares end. */
+static void note_guest_copies(const struct restoring *r)
+{
+	bool has_noted = false;
+
+	for (const struct target *t = r->targets; t < r->targets + r->count; t++) {
+		json_auto_t *status = t->is_for_guest && !t->is_here ? peek_status() : nullptr;
+		const json_t *folder = join_request_find(status, &t->id);
+
+		if (!folder)
+			continue;
+		guest_copies_note(&r->paths, folder);
+		has_noted = true;
+	}
+	if (has_noted)
+		offer_hook_start(&r->paths);
+}
+
 static enum exits commit_and_join(struct restoring *r, struct invite_join j)
 {
 	enum exits x = r->is_list && r->page.count == 1 ? place_folders(r, &j) : EXIT_DONE;
@@ -774,12 +805,15 @@ static enum exits commit_and_join(struct restoring *r, struct invite_join j)
 	j.key = r->offers.at[0].invitation;
 	j.confirmed = commit;
 	j.admit = admit;
+	j.is_for_guest = r->is_list ? is_for_guest : nullptr;
 	if (r->is_list)
 		x = join_list(&j, &r->offers);
 	else if (!r->targets[0].is_here)
 		x = join_run(&j);
 	else
 		commit();
+	if (r->is_list)
+		note_guest_copies(r);
 	for (size_t k = 0; !x && k < r->count; k++)
 		if (r->targets[k].committed)
 			x = r->count > 1 ? EXIT_PARTLY : r->targets[k].committed;
