@@ -336,11 +336,16 @@ static void print_guests(const json_t *shares)
 {
 	for (size_t i = 0; i < json_array_size(shares); i++) {
 		const json_t *share = json_array_get(shares, i);
+		json_auto_t *fate =
+			field_flag(share, "mine")
+				? json_string("They are erased too, or named.")
+				: json_sprintf("Only a purge on %s, which has invited the guest, "
+					       "erases them or confirms that they are gone.",
+					       field_text(share, "computer"));
 
 		output_say("\"%s\", the folder of the guest %s, may have copies. %s",
 			   field_text(share, "shared_as"), field_text(share, "guest"),
-			   field_flag(share, "mine") ? "They are erased too, or named."
-						     : "This computer cannot erase them.");
+			   fate ? json_string_value(fate) : "");
 	}
 }
 

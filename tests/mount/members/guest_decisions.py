@@ -149,7 +149,8 @@ def a_purge_names_each_folder_that_it_has_not_reached(make):
         return text
 
     eventually(lambda: bob.status()["role"] == "admin" and read(bob.path("job/elsewhere")))
-    assert "on ann: peerfs purge job-shared/elsewhere" in purge(bob, "job/elsewhere")
+    text = purge(bob, "job/elsewhere")
+    assert "Only a purge on ann" in text and "on ann: peerfs purge job-shared/elsewhere" in text
     s.catch_up()
     ann.run("purge", "job-shared/elsewhere", "--yes")
     assert not can_restore(s, "elsewhere")
