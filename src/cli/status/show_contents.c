@@ -379,7 +379,7 @@ static void print_why(const json_t *answer)
 	else if (field_is(answer, "pin", "inherited"))
 		output_say("  pinned through a parent directory");
 	print_ignored(json_object_get(answer, "ignored"), field_text(answer, "path"));
-	show_guests_explain_path(answer);
+	const bool awaits_guest = show_guests_explain_path(answer);
 	const bool awaits_team = show_as_guest_explain_path(answer);
 
 	print_holders(answer);
@@ -392,7 +392,8 @@ static void print_why(const json_t *answer)
 			   field_is(answer, "type", "dir") ? "complete state" : "version",
 			   field_text(answer, "older_version_command"));
 	/* For a directory, the daemon does not look for the devices that have its files. */
-	if (!print_obstacles(answer) && !names_keeper && !awaits_copy && !awaits_team &&
+	if (!print_obstacles(answer) && !names_keeper && !awaits_copy && !awaits_guest &&
+	    !awaits_team &&
 	    !(field_is(answer, "type", "dir") &&
 	      field_number(answer, "local") < field_number(answer, "size")))
 		output_say("  nothing blocks it");

@@ -116,13 +116,22 @@ json_t *show_guests_explain_pause(const json_t *share)
 				    field_text(exchange, "author"),
 				    field_flag(share, "mine") ? "your" : "an admin's");
 	if (field_is(exchange, "pause", "cannot_save"))
-		return json_string("The exchange cannot save its state. The disk may be full.");
+		return json_sprintf(
+			"The exchange cannot save its state. The disk of %s may be full.",
+			field_text(share, "computer"));
 	if (field_flag(share, "mine") && !field_flag(exchange, "running"))
 		return json_string("The process that exchanges the files is not running.");
 	return nullptr;
 }
 
-json_t *show_guests_name_paths(const json_t *exchange, const char *key)
+/* Return the name of the computer that exchanges the files, or NULL if it is this one. */
+static const char *other_computer(const json_t *share)
+{
+	return field_flag(share, "mine") ? nullptr : field_text(share, "computer");
+}
+
+/* The reasons for the paths are those of a computer, which is named unless it is NULL. */
+static json_t *name_paths(const json_t *exchange, const char *key, const char *computer)
 {
 	const json_t *paths = json_object_get(exchange, key);
 	json_t *text = json_string("");
@@ -136,12 +145,19 @@ json_t *show_guests_name_paths(const json_t *exchange, const char *key)
 		const json_t *entry = json_array_get(paths, i);
 
 		wording_append(text, "%s%s", i ? ", " : "", field_text(entry, "path"));
-		if (field_text(entry, "text")[0])
+		if (field_text(entry, "text")[0] && computer)
+			wording_append(text, " (on %s, %s)", computer, field_text(entry, "text"));
+		else if (field_text(entry, "text")[0])
 			wording_append(text, " (%s)", field_text(entry, "text"));
 	}
 	if (named && count > named)
 		wording_append(text, " and %s more", format_number(count - named).text);
 	return text;
+}
+
+json_t *show_guests_name_paths(const json_t *exchange, const char *key)
+{
+	return name_paths(exchange, key, nullptr);
 }
 
 /* ---- problems ---- */
@@ -217,7 +233,7 @@ static void report_pause(json_t *problems, const json_t *share)
 static void report_stuck(json_t *problems, const json_t *share)
 {
 	const json_t *exchange = show_crossing_state(share);
-	json_auto_t *paths = show_guests_name_paths(exchange, "stuck");
+	json_auto_t *paths = name_paths(exchange, "stuck", other_computer(share));
 	json_t *p = problem_add(
 		problems, PROBLEM_GUEST_STUCK, "%s in %s cannot be exchanged with the guest %s: %s",
 		format_count(field_number(exchange, "stuck_count"), "path", "paths").text,
@@ -331,7 +347,7 @@ static json_t *explain_remains(const json_t *share)
 	const json_t *exchange = show_crossing_state(share);
 	const uint64_t held_count = field_number(exchange, "his_held_count");
 	json_auto_t *pause = show_guests_explain_pause(share);
-	json_auto_t *stuck = show_guests_name_paths(exchange, "stuck");
+	json_auto_t *stuck = name_paths(exchange, "stuck", other_computer(share));
 	json_auto_t *held = show_guests_name_paths(exchange, "his_held");
 	json_t *text = json_string("");
 
@@ -459,30 +475,40 @@ void show_guests_diagnose(json_t *problems, const json_t *folder, const json_t *
 
 /* ---- one path ---- */
 
-void show_guests_explain_path(const json_t *answer)
+/* Print a share's lines.  Returns true if they name something that keeps the path from crossing. */
+static bool explain_path(const json_t *share)
+{
+	const json_t *stuck = show_crossing_find_path(share, "stuck");
+	json_auto_t *pause = show_crossing_judge(share) == CROSSING_PAUSED
+				     ? show_guests_explain_pause(share)
+				     : nullptr;
+
+	output_say("  %s is %s", field_text(share, "place"), field_text(share, "text"));
+	if (show_crossing_find_path(share, "earlier"))
+		output_say("  it was once ignored or private, so that guest does not get it");
+	else if (show_crossing_find_path(share, "held"))
+		output_say("  it is private, so that guest does not get it");
+	else if (pause)
+		output_say("  %s", json_string_value(pause));
+	else if (stuck && other_computer(share))
+		output_say("  it cannot be exchanged: on %s, %s", other_computer(share),
+			   field_text(stuck, "text"));
+	else if (stuck)
+		output_say("  it cannot be exchanged: %s", field_text(stuck, "text"));
+	else if (field_number(share, "waiting_inside") && field_is(share, "state", "active"))
+		output_say("  its latest changes have not crossed to that guest");
+	else
+		return false;
+	return true;
+}
+
+bool show_guests_explain_path(const json_t *answer)
 {
 	const json_t *shares = json_object_get(answer, "guests");
+	bool is_blocked = false;
 
 	show_guests_complete(shares);
-	for (size_t i = 0; i < json_array_size(shares); i++) {
-		const json_t *share = json_array_get(shares, i);
-		const json_t *stuck = show_crossing_find_path(share, "stuck");
-		json_auto_t *pause = show_crossing_judge(share) == CROSSING_PAUSED
-					     ? show_guests_explain_pause(share)
-					     : nullptr;
-
-		output_say("  %s is %s", field_text(share, "place"), field_text(share, "text"));
-		if (show_crossing_find_path(share, "earlier"))
-			output_say(
-				"  it was once ignored or private, so that guest does not get it");
-		else if (show_crossing_find_path(share, "held"))
-			output_say("  it is private, so that guest does not get it");
-		else if (pause)
-			output_say("  %s", json_string_value(pause));
-		else if (stuck)
-			output_say("  it cannot be exchanged: %s", field_text(stuck, "text"));
-		else if (field_number(share, "waiting_inside") &&
-			 field_is(share, "state", "active"))
-			output_say("  its latest changes have not crossed to that guest");
-	}
+	for (size_t i = 0; i < json_array_size(shares); i++)
+		is_blocked |= explain_path(json_array_get(shares, i));
+	return is_blocked;
 }

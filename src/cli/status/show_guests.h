@@ -29,7 +29,8 @@ json_t *show_guests_name_paths(const json_t *exchange, const char *key);
  * a guest's folder, it removes the problems that the original reports, or that need no action. */
 void show_guests_diagnose(json_t *problems, const json_t *folder, const json_t *members);
 
-/* Print the lines of "why" about the "guests" of a path. */
-void show_guests_explain_path(const json_t *answer);
+/* Print the lines of "why" about the "guests" of a path.  Returns true if they name something
+ * that keeps it from crossing. */
+bool show_guests_explain_path(const json_t *answer);
 
 #endif

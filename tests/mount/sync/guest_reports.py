@@ -73,7 +73,8 @@ def everybody_hears_of_a_pause(make):
     write(s.theirs("work"), b"his")
     eventually(lambda: share_of(fred)["waiting"] == 1)
     assert "git switch merger" in cat.run("status")
-    assert "not on the branch merger" in cat.run("why", cat.path("shop/a"))
+    why = cat.run("why", cat.path("shop/a"))
+    assert "not on the branch merger" in why and "nothing blocks it" not in why
     assert "with the guest fred is paused" in ready_warnings(cat)
     assert "invited you is paused" in ready_warnings(fred)
     why = fred.run("why", s.theirs("work"))
@@ -142,7 +143,8 @@ def stuck_and_held_paths_are_named(make):
     with open(s.ours("both"), "ab"):
         write(s.theirs("both"), b"his")
         await_crossing("stuck", cat, fred)
-        assert "both (a program has the file open" in guest_problems(cat)["guest_stuck"]
+        assert "both (on nas, a program has the file open" in guest_problems(cat)["guest_stuck"]
+        assert "exchanged: on nas, a program" in cat.run("why", cat.path("shop/both"))
         assert "cannot be exchanged" in fred.run("why", s.theirs("both"))
         freeze(s.pid())  # It gets her new file when the contents are out of reach.
         write(s.ours("unseen"), os.urandom(100_000))
