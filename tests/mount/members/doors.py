@@ -177,8 +177,8 @@ class Household:
             eventually(lambda: "owner_key" in device.status())
         finish(self.start(device, ["create", name, device.path(name)], "create",
                           folder=hexed(name), path=hexed(device.path(name))))
-        folder = device.status(name)
-        return bool(folder["offers_sent"]) or folder["members"] == 2
+        # One status can count the members before a join, and list the offers after it.
+        return bool(device.status(name)["offers_sent"]) or device.status(name)["members"] == 2
 
     def unnamed_after_leave(self):
         said = ""
