@@ -97,7 +97,7 @@ def files_that_are_elsewhere_cannot_be_kept_offline(make):
 
 
 @pytest.mark.slow(3)
-def an_ended_link_is_readable_on_a_phone(make):
+def a_suspended_link_is_readable_on_a_phone(make):
     a = make("alpha")
     a.create()
     write(a.path("f"), b"text")
@@ -107,6 +107,6 @@ def an_ended_link_is_readable_on_a_phone(make):
         browser.devtools("Emulation.setDeviceMetricsOverride", width=PHONE, height=800,
                          deviceScaleFactor=1, mobile=True)
         browser.open(server.url + link["url"].removeprefix("./"))
-        browser.wait_for("has expired", "p")
+        browser.wait_for("is suspended", "p")
         assert browser.run("return innerWidth") == PHONE
-        look(browser, "ended-link")
+        look(browser, "suspended-link")
