@@ -61,6 +61,9 @@ STORIES = {
         "pair_own ann1 keep; add_nas ann2; invite_with_role ann2 bob reader",
     "a_linked_file_is_saved_with_a_backup":
         "make_link ann1; save_linked_file offer-0 with-backup",
+    "a_paper_outlasts_the_only_folder_that_it_owns":
+        "invite_partner ann1 bob on-demand; pair_own bob1 on-demand; print_paper bob1; "
+        "invite_guest bob1; retire_guest bob1 plainly",
     "a_keeper_is_retired_from_a_share":
         "pair_own ann1 keep; invite_guest ann1; retire_guest ann1 keepers-first",
 }

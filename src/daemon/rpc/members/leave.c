@@ -17,9 +17,11 @@
 #include "daemon/rpc/tell.h"
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
+#include "replica/members/roster_guest.h"
 #include "replica/parts/accept/node_start.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_purge.h"
+#include "replica/parts/peers/node_people.h"
 #include <stdlib.h>
 
 #define WAIT_MS 10000 /* for the members to hear that this device has left */
@@ -535,15 +537,18 @@ static bool leave_lost(const struct leave *l, bool is_preview)
 	return true;
 }
 
+/* A guest's folder does not count: it goes with its share, which is no sign of a new user. */
 static bool has_paper(const struct leave *l)
 {
 	const struct paper paper = paper_state_get(&l->a->d->paths);
 
 	host_lock(l->f->host);
-	const enum role role = node_role(host_node(l->f->host), &paper.key);
+	struct node *n = host_node(l->f->host);
+	const enum role role = node_role(n, &paper.key);
+	const bool is_for_guest = roster_guest_is_marked(node_people_roster(n));
 
 	host_unlock(l->f->host);
-	return paper.exists && role == ROLE_ADMIN;
+	return paper.exists && role == ROLE_ADMIN && !is_for_guest;
 }
 
 static enum exits check_and_leave(struct leave *l, bool is_preview)
