@@ -146,7 +146,7 @@ def before(home, deed):
 
 def nas_late(home, deed):
     """The NAS obeys the laptop, and then meets the desktop."""
-    home.desk.run("pause")
+    home.desk.go_offline()
     home.revoke()
     deed.act(home)
     home.desk.run("resume")
@@ -155,7 +155,7 @@ def nas_late(home, deed):
 def nas_early(home, deed):
     """Every member has the revocation, and the laptop acts alone."""
     home.reaches_nas = False
-    home.lap.run("pause")
+    home.lap.go_offline()
     home.revoke()
     await_role(home.nas, "lap", "none")
     each("pause", home.desk, home.nas)
