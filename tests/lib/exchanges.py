@@ -59,7 +59,8 @@ class Share:
         """Wait as a command does until the changes so far have crossed, and return the state."""
         directory = os.open(os.path.join(self.owner.home, "run", "exchange"), os.O_PATH)
         with socket.socket(socket.AF_UNIX) as client:
-            client.connect(f"/proc/self/fd/{directory}/wake.sock")
+            eventually(lambda: client.connect_ex(f"/proc/self/fd/{directory}/wake.sock") == 0,
+                       what="the exchange to listen")
             os.close(directory)
             client.sendall(self.id.encode())
             assert client.recv(1)

@@ -40,6 +40,11 @@ def each(command, *devices):
         device.run(command)
 
 
+def disconnect(*devices):
+    for device in devices:
+        device.go_offline()
+
+
 class Home:
     """A folder with an ordinary recovery key, whose members all run this version."""
 
@@ -158,7 +163,7 @@ def nas_early(home, deed):
     home.lap.go_offline()
     home.revoke()
     await_role(home.nas, "lap", "none")
-    each("pause", home.desk, home.nas)
+    disconnect(home.desk, home.nas)
     home.lap.run("resume")
     deed.act(home)
     each("resume", home.desk, home.nas)
@@ -171,10 +176,10 @@ def desk_last(home, deed):
     for device in home.lap, home.nas:
         shares(pc, device, "address")
     home.members.append(pc)
-    each("pause", home.lap, home.nas)
+    disconnect(home.lap, home.nas)
     home.revoke()
     await_role(pc, "lap", "none")
-    each("pause", home.desk, pc)
+    disconnect(home.desk, pc)
     each("resume", home.lap, home.nas)
     deed.act(home)
     pc.run("resume")
