@@ -40,8 +40,9 @@ def killed(p):
 def a_thousand_parked(make):
     """A peer is stopped: a thousand reads wait, hold up nobody, and end with their process."""
     a, b = pair(make, read_timeout=HOUR)
-    # The session with the stopped peer lasts 45 seconds, and ThreadSanitizer would need longer.
-    paths = far(a, b, 102 if b"libtsan" in read(f"/proc/{b.pid()}/maps") else 1002)
+    # The session with the stopped peer lasts 45 seconds, and a slowed daemon would need longer.
+    maps = read(f"/proc/{b.pid()}/maps")
+    paths = far(a, b, 102 if b"libtsan" in maps or b"delay.so" in maps else 1002)
     with contextlib.ExitStack() as ends:
         crowd = ends.enter_context(held_readers("plain", *paths[2:]))
         others = [ends.enter_context(held_readers(how, path))
