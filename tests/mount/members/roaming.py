@@ -100,7 +100,8 @@ def received(machine):
 
 def router_restarts(make):
     """The router keeps its address but forgets all connections, after the last request."""
-    server, laptop, router = laptop_at_home(make, 1_000_000)
+    size = 1_000_000
+    server, laptop, router = laptop_at_home(make, size)
     throttle(server, "4mbit", 100_000)
 
     def restart():
@@ -108,8 +109,7 @@ def router_restarts(make):
         router.unplug()
         server.call("tc", "qdisc", "del", "dev", "eth0", "root")
         router.plug(router.wan, "198.51.100.2")
-        before = received(laptop)
-        eventually(lambda: received(laptop) > before + 100_000, BEFORE_KEEPALIVE, "more data")
+        eventually(lambda: received(laptop) > size, BEFORE_KEEPALIVE, "the rest of the file")
 
     read_across(server, laptop, restart)
 
