@@ -81,7 +81,7 @@ const ONE_COMMAND = /^peerfs ((?:'[^']*'|[^',:;&|])*)$/;
 // first ends in "run", and perhaps a place: "If it is yours, run there". The second only states a
 // purpose, and perhaps who can do it: "To undo it, on an admin".
 const RUN_FORM = /^(\s*|.*, |(?:.*\s)?(?:can|then|or|and|first) )run(?: here)?,?( there| on [^,]+)?$/i;
-const PURPOSE_FORM = /^(?:\s*|.*\. )To (?!.*\brun\b)[^,.]+(?:, on an? \w+)?$/;
+const PURPOSE_FORM = /^(?:\s*|.*\. )To (?!.*\brun\b)[^,.]+(?:, on an? [\w ]+)?$/;
 // Match an introduction that refers to another computer. That computer may have no screen, so the
 // message keeps the command too.
 const ELSEWHERE = /\bthere\b|\bon (an?|another|that|each|every|one|the other)\b/i;
@@ -157,18 +157,18 @@ export const withControls = (text) => withButtonVerbs(text).replace(ADVICE, (who
 const TERMS = [
   [/\bAdding --force\b/g, "Going on anyway"],
   [/\b(or|To recover the rest,) add --force\b/g, "$1 go on anyway"],
-  [/\b(than|exceeds|fit in|room in|reached|fill|[Rr]aise) (?:folder\.\S+\.)?cache_size\b/g, "$1 the cache size"],
+  [/\b(than|exceeds|fit in|free space in|reached|fill|[Rr]aise) (?:folder\.\S+\.)?cache_size\b/g, "$1 the cache size"],
   [/\. cache_size is\b/g, ". The cache size is"],
   [/^cannot set folder\.\S+\.(?:lan_)?(?:up|down) to /, "cannot set the rate to "],
   [/^cannot set folder\.\S+\.cache_size to /, "cannot set the cache size to "],
   [/^cannot set folder\.\S+\.keep_free to /, "cannot set the reserved space to "],
   [/^cannot set folder\.\S+\.keep_versions to /, "cannot set the length of the history to "],
-  [/until a keeper has verified its copy\. To free the space now, .*/,
+  [/until another has verified its full copy\. To free the space now, .*/,
     "until a computer with a full copy is connected and has verified it. The space is then freed by itself."],
   [/^(cannot merge .*)\. To see its sides, run: peerfs conflicts$/, "$1. Keep one of the versions, or keep both."],
   [/ See cache_size and keep_free\./g, ` See “Cache size” ${IN_SETTINGS}, and the free space of the disk.`],
   [/Try again after: peerfs wait .* --copies \d+$/, "Try again when they have fetched the files."],
-  [/Run on the keeper: peerfs wait --pulled$/, "Leave both computers connected, and try again later."],
+  [/Run on that computer: peerfs wait --pulled$/, "Leave both computers connected, and try again later."],
   [/ To wait (for them|until it has everything), run: peerfs wait [^&]*$/, ""],
   [/(being fetched)\. Run: peerfs wait .* --pulled$/, "$1 in the background"],
   [/\. Run: peerfs wait [^&]*$/, ". Try again later."],

@@ -19,7 +19,7 @@ const textOf = ({ text }) => text.replace(/; no delay$/, "; no change is waiting
 const canManage = (overview, folder) => administered(overview).some((one) => one.name === folder);
 
 const chooseDate = async (share) => (await import("./devices.js")).openLastDay(["Change the last day of ", name(share.guest)],
-  "After that day, nothing crosses. Nothing is deleted, and a later date resumes the exchange.",
+  "After that day, nothing crosses. Nothing is deleted, and a later date resumes the share.",
   target(share), share.until_ms !== undefined);
 
 // An invitation is a secret that no computer stores, so it cannot be shown again.

@@ -32,7 +32,7 @@ const VIEWS = new Map([
   ["settings", { title: "Settings", under: "files", ofFolder: true, load: async () => (await import("./settings.js")).settingsView }],
   ["devices", {
     title: "Computers",
-    label: "Devices: computers and the recovery paper",
+    label: "Computers and the recovery paper",
     load: async () => (await import("./devices.js")).devicesView,
   }],
   ["activity", {

@@ -70,14 +70,18 @@ function control(overview, message, fix) {
 
 // A fix's text introduces a command. Before a button, only a condition is worth showing.
 function leadIn({ text }) {
-  const words = text.replace(/(^|,? )(run( here| on a keeper)?|with|read)$/i, "").replace(/(^| )To [^,]*$/, "");
+  const words = text.replace(/(^|,? )(run( here| on a computer with a full copy)?|with|read)$/i, "").replace(/(^| )To [^,]*$/, "");
   return words ? muted(words.replace(/[^.]$/, "$&:")) : undefined;
 }
+
+// Where a fix must be run, by its obstacle.
+const PLACES = { admin: "an admin", writer: "a writer", keeper: "a computer with a full copy" };
 
 // Show a fix that needs another device or a terminal. Not every device has the page, so the command
 // of a button is available too.
 function advice({ text, command, obstacle }) {
-  const introduction = obstacle && !text.includes(obstacle) ? `${text}, on ${obstacle === "admin" ? "an" : "a"} ${obstacle}` : text;
+  const place = PLACES[obstacle];
+  const introduction = place && !text.includes(place.replace(/^an? /, "")) ? `${text}, on ${place}` : text;
   const words = instruction(introduction, command);
   if (!words) return [muted(`${introduction}:`), copyable(command)];
   function reveal() {

@@ -117,7 +117,7 @@ function list() {
 
 function room({ room: left, disk_room: diskRoom }) {
   if (diskRoom === undefined) return `The link takes ${bytes(left)} more.`;
-  return `The server has ${diskRoom ? `room for only ${bytes(diskRoom)}` : "no room for files"} now. ` +
+  return `The server has ${diskRoom ? `only ${bytes(diskRoom)} of free space` : "no free space for files"} now. ` +
     "If you need more, tell the sender of this link.";
 }
 

@@ -349,9 +349,10 @@ static void confine(void)
 
 static void usage(void)
 {
-	(void)puts("usage: peerfs-poke FOLDER DIR\n"
-		   "Sends inotify events for other devices' changes to the folder mounted on DIR.\n"
-		   "\"peerfs mount\" starts it by itself.  See peerfs-poke(8).");
+	(void)puts(
+		"usage: peerfs-poke FOLDER DIR\n"
+		"Sends inotify events for other computers' changes to the folder mounted on DIR.\n"
+		"\"peerfs mount\" starts it by itself.  See peerfs-poke(8).");
 }
 
 int main(int argc, char **argv)

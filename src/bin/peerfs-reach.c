@@ -26,6 +26,6 @@ int main(int argc, char **argv)
 							 .prepare = create_directory,
 							 .run_worker = reach_worker_run};
 
-	return companion_main(&program, "Finds and connects devices that are behind routers.", argc,
-			      argv);
+	return companion_main(&program, "Finds and connects computers that are behind routers.",
+			      argc, argv);
 }

@@ -345,7 +345,7 @@ static enum exits take_lock(struct serving *s)
 		return EXIT_DONE;
 	}
 	return give_up(s, EXIT_FAILED,
-		       "another daemon of this device is running (it holds %s). To stop it, run: "
+		       "another daemon of this computer is running (it holds %s). To stop it, run: "
 		       "peerfs daemon stop",
 		       path);
 }
@@ -646,9 +646,9 @@ static int run(struct serving *s)
 static void usage(void)
 {
 	(void)puts("usage: peerfsd [--ready-fd N] [--replace] [--version] [--help]\n"
-		   "Serves the folders of this device in the foreground; peerfs starts it when "
+		   "Serves the folders of this computer in the foreground; peerfs starts it when "
 		   "needed.\n"
-		   "PEERFS_HOME=DIR keeps everything of one device below DIR.  See peerfsd(8).");
+		   "PEERFS_HOME=DIR keeps everything of one computer below DIR.  See peerfsd(8).");
 }
 
 /* False: the program ends with *x. */

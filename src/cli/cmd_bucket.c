@@ -30,7 +30,7 @@ static enum exits run_unset(const struct call *call)
 
 static const struct command_option set_options[] = {
 	BUCKET_OPTIONS,
-	{"take-over", NULL, "Use a prefix that another device of this folder has claimed"},
+	{"take-over", NULL, "Use a prefix that another computer of this folder has claimed"},
 	{0},
 };
 
@@ -66,9 +66,8 @@ const struct command cmd_bucket_commands[] = {
 		.name = "bucket wait",
 		.arguments = "[FOLDER]",
 		.summary = "Wait until everything is in the bucket",
-		.details =
-			"This covers all contents and changes that this device has, and the files "
-			"that it is still fetching as a keeper.",
+		.details = "This covers all contents and changes that this computer has, and the "
+			   "files that it is still fetching as a keeper.",
 		.example = "peerfs bucket wait docs --timeout 1h",
 		.options = wait_options,
 		.run = run_wait,
@@ -77,10 +76,9 @@ const struct command cmd_bucket_commands[] = {
 		.name = "bucket unset",
 		.arguments = "FOLDER",
 		.summary = "Bring the contents back and stop using the bucket",
-		.details =
-			"Afterwards this device's objects and the saved credentials are deleted. "
-			"If you interrupt the command, the daemon continues. To cancel, run "
-			"\"peerfs bucket set\" again.",
+		.details = "Afterwards this computer's objects and the saved credentials are "
+			   "deleted. If you interrupt the command, the daemon continues. To "
+			   "cancel, run \"peerfs bucket set\" again.",
 		.example = "peerfs bucket unset docs",
 		.run = run_unset,
 	},

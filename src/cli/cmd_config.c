@@ -69,8 +69,8 @@ static enum exits run_resume(const struct call *call)
 }
 
 static const struct command_option limit_options[] = {
-	{"up", "RATE", "Limit uploads to devices outside the local network"},
-	{"down", "RATE", "Limit downloads from devices outside the local network"},
+	{"up", "RATE", "Limit uploads to computers outside the local network"},
+	{"down", "RATE", "Limit downloads from computers outside the local network"},
 	{"lan-up", "RATE", "Limit uploads in the local network"},
 	{"lan-down", "RATE", "Limit downloads in the local network"},
 	{"hours", "FROM-TO,...", "Apply the limits only during these hours"},
@@ -128,15 +128,15 @@ const struct command cmd_config_commands[] = {
 	{
 		.name = "pause",
 		.arguments = "[FOLDER]",
-		.summary = "Stop talking to other devices",
-		.details = "Everything that is on this device stays usable.",
+		.summary = "Stop talking to other computers",
+		.details = "Everything that is on this computer stays usable.",
 		.example = "peerfs pause docs",
 		.run = run_pause,
 	},
 	{
 		.name = "resume",
 		.arguments = "[FOLDER]",
-		.summary = "Talk to other devices again",
+		.summary = "Talk to other computers again",
 		.example = "peerfs resume docs",
 		.run = run_resume,
 	},

@@ -67,29 +67,29 @@ static enum exits run_wait(const struct call *call)
 }
 
 static const struct command_option du_options[] = {
-	{"local", NULL, "Show how much is on this device"},
+	{"local", NULL, "Show how much is on this computer"},
 	{0},
 };
 
 static const struct command_option evict_options[] = {
-	{"force", NULL, "Rely on keepers without a check, even silent or replaced ones"},
-	{"checked", NULL, "Fail instead of waiting for a keeper that is away"},
+	{"force", NULL, "Rely on full copies without a check, even unreachable or replaced ones"},
+	{"checked", NULL, "Fail instead of waiting for a full copy that is unreachable"},
 	{"unused", NULL, "Leave the files that were used recently"},
 	{0},
 };
 
 static const struct command_option keep_options[] = {
-	{"helper", "DEVICE", "Make that helper a keeper of the whole folder instead (admins only)"},
+	{"helper", "DEVICE",
+	 "Have that helper keep a full copy of the whole folder instead (admins only)"},
 	{0},
 };
 
 static const struct command_option wait_options[] = {
 	{"ready", NULL, "Wait until you can close the lid: nothing is left to send or fetch"},
-	{"pushed", NULL, "Wait until another member has this device's changes"},
+	{"pushed", NULL, "Wait until another member has this computer's changes"},
 	{"pulled", NULL,
-	 "Wait until this device has the others' changes, and all that it pins or "
-	 "keeps"},
-	{"copies", "N", "Wait until N other keepers have the contents on disk"},
+	 "Wait until this computer has the others' changes, and all that it pins or keeps"},
+	{"copies", "N", "Wait until N other full copies have the contents on disk"},
 	{"helper", NULL, "Wait until a helper has the contents on disk"},
 	{"timeout", "DURATION",
 	 "Give up after this time, such as 90s or 1h30m. An unmet condition has exit code 7."},
@@ -123,7 +123,7 @@ const struct command cmd_contents_commands[] = {
 	{
 		.name = "pin",
 		.arguments = "PATH...",
-		.summary = "Always have contents on this device",
+		.summary = "Always have contents on this computer",
 		.details = "A pinned directory also covers files that arrive later.",
 		.example = "peerfs pin ~/Documents/thesis",
 		.accepts_bytes = true,
@@ -140,7 +140,7 @@ const struct command cmd_contents_commands[] = {
 	{
 		.name = "evict",
 		.arguments = "PATH...",
-		.summary = "Free the space of contents that keepers have",
+		.summary = "Free the space of contents that are in a full copy",
 		.details = "The files stay visible, and are downloaded again when they are read.",
 		.example = "peerfs evict ~/Documents/videos",
 		.options = evict_options,
@@ -150,10 +150,9 @@ const struct command cmd_contents_commands[] = {
 	{
 		.name = "keep",
 		.arguments = "PATH all|none",
-		.summary = "Make this device a keeper, or stop being one",
-		.details =
-			"A keeper downloads everything below PATH. Other devices rely on its copy "
-			"when they evict their own.",
+		.summary = "Keep a full copy on this computer, or stop keeping it",
+		.details = "This computer downloads everything below PATH. Other computers rely on "
+			   "its copy when they evict their own.",
 		.example = "peerfs keep docs all",
 		.options = keep_options,
 		.accepts_bytes = true,
@@ -162,7 +161,7 @@ const struct command cmd_contents_commands[] = {
 	{
 		.name = "copies",
 		.arguments = "PATH N",
-		.summary = "Set how many keepers must have evicted contents",
+		.summary = "Set how many full copies must have evicted contents",
 		.details = "The number applies to the whole folder.",
 		.example = "peerfs copies docs 2",
 		.accepts_bytes = true,
@@ -173,7 +172,7 @@ const struct command cmd_contents_commands[] = {
 		.arguments = "[PATH]",
 		.summary = "Apply the ignore rules to existing files",
 		.details = "It lists the entries that disagree with the rules, and asks. An entry "
-			   "that becomes ignored stays on this device, and is removed from all "
+			   "that becomes ignored stays on this computer, and is removed from all "
 			   "others.",
 		.example = "peerfs ignore apply --dry-run docs",
 		.options = ignore_options,
@@ -183,12 +182,11 @@ const struct command cmd_contents_commands[] = {
 	{
 		.name = "wait",
 		.arguments = "[PATH]",
-		.summary = "Wait until changes have reached other devices",
-		.details =
-			"Without a condition, wait as with --pushed, and then while contents that "
-			"were written here are being uploaded to a keeper or helper. If "
-			"the upload stalls or --timeout ends, name the files that are left, and "
-			"exit with 7.",
+		.summary = "Wait until changes have reached other computers",
+		.details = "Without a condition, wait as with --pushed, and then while contents "
+			   "that were written here are being uploaded to a full copy or a helper. "
+			   "If the upload stalls or --timeout ends, name the files that are left, "
+			   "and exit with 7.",
 		.example = "peerfs wait docs --copies 1 --timeout 10m",
 		.options = wait_options,
 		.accepts_bytes = true,

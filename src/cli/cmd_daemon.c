@@ -218,9 +218,9 @@ static const struct command_option hook_options[] = {
 
 static const struct command_option serve_options[] = {
 	{"file", "FILE", "Join the folder of the invitation in FILE, and keep a full copy"},
-	{"at", "HOST[:PORT]", "The address of the inviting device or of a helper"},
+	{"at", "HOST[:PORT]", "The address of the inviting computer or of a helper"},
 	{"keep-offers", NULL,
-	 "Also keep the new folders that your own computers offer. The inviting device is one."},
+	 "Also keep the new folders that your own computers offer. The inviting computer is one."},
 	{"check", NULL, "Only check that the daemon has folders, and that none has an error"},
 	{0},
 };
@@ -240,8 +240,8 @@ const struct command cmd_daemon_commands[] = {
 		.name = "serve",
 		.arguments = "[DIR]",
 		.summary = "Run an always-on member, as in a container",
-		.details = "Runs in the foreground until it is stopped. If this device can mount, "
-			   "new folders are mounted in DIR.",
+		.details = "Runs in the foreground until it is stopped. If this computer can "
+			   "mount, new folders are mounted in DIR.",
 		.example = "peerfs serve --file invitation.txt",
 		.options = serve_options,
 		.run = unattended_run,
@@ -258,8 +258,8 @@ const struct command cmd_daemon_commands[] = {
 		.name = "daemon stop",
 		.summary = "Unmount the folders and stop the daemon",
 		.details = "A busy mount is named and detached lazily. The folders are mounted "
-			   "again at the next start. Uploads to a keeper or helper get up to 20 "
-			   "seconds.",
+			   "again at the next start. Uploads to a full copy or a helper get up to "
+			   "20 seconds.",
 		.example = "peerfs daemon stop",
 		.accepts_old_daemon = true,
 		.run = run_stop,

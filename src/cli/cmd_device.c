@@ -45,7 +45,7 @@ static enum exits run_init(const struct call *call)
 	output_set_text("config", p.config);
 	output_set("created", json_boolean(made));
 	output_say("%s %.8s; its configuration file is %s",
-		   made ? "created device" : "this is still device", id, p.config);
+		   made ? "created computer" : "this is still computer", id, p.config);
 	if (name || listen)
 		warn_if_running(&p);
 	return EXIT_DONE;
@@ -106,7 +106,7 @@ static const struct command_option own_options[] = {
 const struct command cmd_device_commands[] = {
 	{
 		.name = "init",
-		.summary = "Create this device's key and set its name",
+		.summary = "Create this computer's key and set its name",
 		.details = "This step is optional: create and join also create the key.",
 		.example = "peerfs init --name laptop",
 		.options = init_options,
@@ -115,16 +115,16 @@ const struct command cmd_device_commands[] = {
 	{
 		.name = "rename",
 		.arguments = "NAME",
-		.summary = "Change the name that other members see for this device",
+		.summary = "Change the name that other members see for this computer",
 		.details = "The name applies to all folders. Conflict copies, and members that run "
-			   "an older version, keep the name under which this device joined.",
+			   "an older version, keep the name under which this computer joined.",
 		.example = "peerfs rename work-laptop",
 		.run = run_rename,
 	},
 	{
 		.name = "own",
 		.arguments = "[DEVICE] [yes|no]",
-		.summary = "List your own computers, or say whether a device is one",
+		.summary = "List your own computers, or say whether a computer is yours",
 		.details =
 			"New folders are offered to your own computers, and a NAS can keep theirs "
 			"by itself. Pairing records them. Use this command for computers that "

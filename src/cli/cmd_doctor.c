@@ -28,14 +28,13 @@ const struct command cmd_doctor_commands[] = {
 	{
 		.name = "doctor",
 		.arguments = "[FOLDER]",
-		.summary = "Check this device and its folders, and show the fixes",
-		.details =
-			"Checks the configuration, FUSE, AppArmor, the ports, the daemon and "
-			"autostart. For each folder, it checks the store, the mount, the members, "
-			"their clocks and the keepers. It changes nothing, and also works when the "
-			"daemon is not running.\n"
-			"Exits with 4 if it finds an error or a warning. A note, such as a member "
-			"that is switched off, does not count.",
+		.summary = "Check this computer and its folders, and show the fixes",
+		.details = "Checks the configuration, FUSE, AppArmor, the ports, the daemon and "
+			   "autostart. For each folder, it checks the store, the mount, the "
+			   "members, their clocks and the full copies. It changes nothing, and "
+			   "also works when the daemon is not running.\n"
+			   "Exits with 4 if it finds an error or a warning. A note, such as a "
+			   "member that is switched off, does not count.",
 		.example = "peerfs doctor",
 		.options = doctor_options,
 		.accepts_old_daemon = true,

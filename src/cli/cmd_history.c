@@ -224,7 +224,7 @@ static const struct command_option resolve_options[] = {
 
 static const struct command_option changes_options[] = {
 	{"since", "TIME", "Start at this time, such as 2h or Monday, instead of 24 hours ago"},
-	{"device", "DEVICE", "List only the changes of this device"},
+	{"device", "DEVICE", "List only the changes of this computer"},
 	{0},
 };
 
@@ -244,14 +244,14 @@ const struct command cmd_history_commands[] = {
 	{
 		.name = "conflicts",
 		.arguments = "[FOLDER]",
-		.summary = "List what was changed on two devices at once",
+		.summary = "List what was changed on two computers at once",
 		.example = "peerfs conflicts",
 		.run = run_conflicts,
 	},
 	{
 		.name = "resolve",
 		.arguments = "PATH...",
-		.summary = "Resolve a conflict on every device",
+		.summary = "Resolve a conflict on every computer",
 		.example = "peerfs resolve notes.txt --keep mine\n"
 			   "peerfs resolve notes --merge --all\n"
 			   "peerfs resolve vault --whole --keep theirs",

@@ -93,10 +93,10 @@ static json_t *describe(const struct web_call *call, const json_t *link, const j
 static struct phrase describe_disk_room(const json_t *shown)
 {
 	const uint64_t room = field_number(shown, "disk_room");
-	struct phrase words = {"no room"};
+	struct phrase words = {"no free space"};
 
 	if (room)
-		(void)snprintf(words.text, sizeof(words.text), "room for only %.32s",
+		(void)snprintf(words.text, sizeof(words.text), "only %.32s of free space",
 			       format_bytes(room).text);
 	return words;
 }

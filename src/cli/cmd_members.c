@@ -284,11 +284,10 @@ static void warn_about_folder(const char *device, const json_t *folder)
 			    "files were checked",
 			    device, field_text(folder, "name"));
 	if (field_flag(folder, "reachable"))
-		output_warn(
-			"revoking \"%s\" stops its uploads. If it is not urgent, answer no, and "
-			"try again when a keeper or this device has the files. To download "
-			"them, run: peerfs fetch %s",
-			device, output_quote(field_text(folder, "name")));
+		output_warn("revoking \"%s\" stops its uploads. If it is not urgent, answer no, "
+			    "and try again when a full copy or this computer has the files. To "
+			    "download them, run: peerfs fetch %s",
+			    device, output_quote(field_text(folder, "name")));
 }
 
 /* Warn if the device may have the only copy of files.  No failure prevents the revocation. */
@@ -344,7 +343,7 @@ static enum exits revoke_target(const struct call *call)
 		warn_about_last_copies(call->args[0], command_arg(call, 1));
 	const enum exits x = ask_about_device(
 		call, "Revoke",
-		"A revoked device keeps the files that it has, but can neither read nor make\n"
+		"A revoked computer keeps the files that it has, but can neither read nor make\n"
 		"later changes. It needs a new invitation to come back.");
 
 	return x ? x : end_removal(call, change_member(call, NULL, command_arg(call, 1), false));
@@ -495,11 +494,10 @@ static enum exits run_accept(const struct call *call)
 		.run = accept_changes, .folder_index = 1, .due = "acceptable"};
 
 	if (names_only_an_offer(call->args[0]))
-		return client_fail(
-			EXIT_NO_SUCH,
-			"\"%s\" is an offered folder, not a device. To accept the offer, "
-			"run: peerfs join --offer %s",
-			call->args[0], output_quote(call->args[0]));
+		return client_fail(EXIT_NO_SUCH,
+				   "\"%s\" is an offered folder, not a computer. To accept the "
+				   "offer, run: peerfs join --offer %s",
+				   call->args[0], output_quote(call->args[0]));
 	(void)whole_folder_warn(call, 1);
 	return person_name_run(call, &each);
 }
@@ -529,8 +527,8 @@ static enum exits reject_changes(const struct call *call)
 	if (!x)
 		x = ask_about_device(call, "Reject the changes of",
 				     saved ? DIAGNOSE_SAVED_EDITS
-					   : "Rejecting undoes the device's latest mass change, on "
-					     "every member. If its\n"
+					   : "Rejecting undoes the computer's latest mass change, "
+					     "on every member. If its\n"
 					     "changes are held back, all of them are set aside, "
 					     "including later work.");
 	return x ? x : decide_changes(call, false, NULL);
@@ -566,10 +564,10 @@ static enum exits run_leave(const struct call *call)
 		confirm_explain(
 			keeps_files ? "The current files stay in a plain directory. Changes and "
 				      "history\n"
-				      "that no other device has are lost to the folder for good."
-				    : "Leaving deletes the folder from this device. Files, changes "
-				      "and history\n"
-				      "that no other device has, and ignored files, are lost for "
+				      "that no other computer has are lost to the folder for good."
+				    : "Leaving deletes the folder from this computer. Files, "
+				      "changes and history\n"
+				      "that no other computer has, and ignored files, are lost for "
 				      "good.");
 		if (!confirm("Leave \"%s\"?", folder))
 			return cancelled();
@@ -809,7 +807,7 @@ static const struct command_option confirm_options[] = {
 };
 
 static const struct command_option revoke_options[] = {
-	{"person", NULL, "DEVICE is a person: revoke all of their devices and invitations"},
+	{"person", NULL, "DEVICE is a person: revoke all of their computers and invitations"},
 	{"cancel-invitations", NULL, "Cancel the open invitations without asking"},
 	{"force", NULL, "Remove a helper even if it may have the only copy of files"},
 	{"yes", NULL, "Do not ask for confirmation on a terminal"},
@@ -818,7 +816,7 @@ static const struct command_option revoke_options[] = {
 
 static const struct command_option retire_options[] = {
 	{"force", NULL,
-	 "Fetch nothing, even if the device may have the only copy of files or of their history"},
+	 "Fetch nothing, even if the computer may have the only copy of files or of their history"},
 	{0},
 };
 
@@ -836,23 +834,23 @@ static const struct command_option recovery_options[] = {
 	 "Let one recovery paper cover all your folders, also later ones: a new one with --print, "
 	 "and otherwise the one that you have"},
 	{"short", NULL, "With --print --paper: 24 words instead of 68, as on a terminal"},
-	{"all", NULL, "With --print: one page for all folders of which this device is an admin"},
-	{"owner", NULL, "With --print: make it the owner key, which no device can revoke"},
+	{"all", NULL, "With --print: one page for all folders of which this computer is an admin"},
+	{"owner", NULL, "With --print: make it the owner key, which no computer can revoke"},
 	{"replace", NULL, "With --owner or --paper: replace an owner key whose words are lost"},
 	{"make-owner", "KEY", "Make a recovery key, such as sheet-1a2b, the owner key of FOLDER"},
 	{"trust", "ID",
-	 "Trust a new recovery paper, or another owner key of FOLDER, on this device"},
+	 "Trust a new recovery paper, or another owner key of FOLDER, on this computer"},
 	{"restore", NULL, "Join the folders of a recovery paper, and mount them on or in DIR"},
 	{"at", "HOST[:PORT]", "With --restore: the address of a member or helper"},
 	{"file", "FILE", "Read the words from FILE instead of standard input"},
 	{"without", "DEVICE,...", "With --restore and the owner key: revoke these members"},
 	{"with", "DEVICE,...", "With --restore and the owner key: bring these former members back"},
-	{"name", "NAME", "With --restore: give the folder another name on this device"},
+	{"name", "NAME", "With --restore: give the folder another name on this computer"},
 	{"store", "DIR", "With --restore: put the folder's data into DIR"},
-	{"keep", NULL, "With --restore: keep a full copy on this device"},
+	{"keep", NULL, "With --restore: keep a full copy on this computer"},
 	{"on-demand", NULL, "With --restore: store only the files that are used"},
 	{"bucket", "s3://BUCKET/PREFIX", "With --restore: the bucket of a lost keeper or helper"},
-	{"take-over", NULL, "With --bucket: confirm that its previous device must stop using it"},
+	{"take-over", NULL, "With --bucket: confirm that its previous computer must stop using it"},
 	{"read-only", NULL, "With --bucket: only read it, and contact no member"},
 	{"force", NULL, "With --bucket: go on if some changes are missing or damaged"},
 	BUCKET_OPTIONS,
@@ -863,14 +861,14 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "role",
 		.arguments = "DEVICE reader|writer|admin [FOLDER]",
-		.summary = "Change what a device may do",
+		.summary = "Change what a computer may do",
 		.example = "peerfs role laptop admin docs",
 		.run = run_role,
 	},
 	{
 		.name = "label",
 		.arguments = "DEVICE PERSON [FOLDER]",
-		.summary = "Record whose device it is",
+		.summary = "Record whose computer it is",
 		.details = "A label grants nothing. An empty PERSON removes it.",
 		.example = "peerfs label thinkpad cat",
 		.run = run_label,
@@ -878,11 +876,10 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "until",
 		.arguments = "DEVICE DATE|never [FOLDER]",
-		.summary = "Set the last day of a device's access",
-		.details = "After that day, members exchange nothing with the device. Nothing is "
+		.summary = "Set the last day of a computer's access",
+		.details = "After that day, members exchange nothing with the computer. Nothing is "
 			   "revoked, so a later date undoes it. Without FOLDER, the date applies "
-			   "to the "
-			   "folders in which the device has one, or else to all.",
+			   "to the folders in which the computer has one, or else to all.",
 		.example = "peerfs until thinkpad 2027-03-31\n"
 			   "peerfs until thinkpad 2w docs",
 		.run = run_until,
@@ -890,19 +887,19 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "approve",
 		.arguments = "DEVICE [FOLDER]",
-		.summary = "Dismiss a warning about a device's membership",
-		.details = "If the warning says that the device was denied a role or has lost one, "
-			   "the device gets that role.",
+		.summary = "Dismiss a warning about a computer's membership",
+		.details = "If the warning says that the computer was denied a role or has lost "
+			   "one, the computer gets that role.",
 		.example = "peerfs approve thinkpad docs",
 		.run = run_approve,
 	},
 	{
 		.name = "revoke",
 		.arguments = "DEVICE [FOLDER]",
-		.summary = "Remove a lost or untrusted device",
-		.details = "The folder gets a new key, so the device cannot read later changes. "
-			   "Without FOLDER, the device is revoked from all folders that this "
-			   "device has.",
+		.summary = "Remove a lost or untrusted computer",
+		.details = "The folder gets a new key, so the computer cannot read later changes. "
+			   "Without FOLDER, the computer is revoked from all folders that this "
+			   "computer has.",
 		.example = "peerfs revoke old-laptop\n"
 			   "peerfs revoke --person cat",
 		.options = revoke_options,
@@ -911,9 +908,9 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "retire",
 		.arguments = "DEVICE [FOLDER]",
-		.summary = "Stop waiting for a device that will not return",
-		.details = "If the device is connected, the files that are neither here nor on "
-			   "another keeper are fetched first. Without FOLDER, the device is "
+		.summary = "Stop waiting for a computer that will not return",
+		.details = "If the computer is connected, the files that are neither here nor in "
+			   "another full copy are fetched first. Without FOLDER, the computer is "
 			   "retired from all folders.",
 		.example = "peerfs retire old-laptop docs",
 		.options = retire_options,
@@ -922,7 +919,7 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "accept",
 		.arguments = "DEVICE [FOLDER]",
-		.summary = "Keep a device's mass change",
+		.summary = "Keep a computer's mass change",
 		.example = "peerfs accept laptop",
 		.options = confirm_options,
 		.run = run_accept,
@@ -930,8 +927,8 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "reject",
 		.arguments = "DEVICE [FOLDER]",
-		.summary = "Undo a device's mass change",
-		.details = "The change is undone on every device, including its author.",
+		.summary = "Undo a computer's mass change",
+		.details = "The change is undone on every computer, including its author.",
 		.example = "peerfs reject laptop",
 		.options = reject_options,
 		.run = run_reject,
@@ -939,9 +936,9 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "leave",
 		.arguments = "FOLDER",
-		.summary = "Leave a folder and remove it from this device",
-		.details = "The command refuses while this device has the only copy of a file or a "
-			   "change.",
+		.summary = "Leave a folder and remove it from this computer",
+		.details = "The command refuses while this computer has the only copy of a file or "
+			   "a change.",
 		.example = "peerfs leave docs\n"
 			   "peerfs leave docs --keep-files",
 		.options = leave_options,
@@ -968,10 +965,9 @@ const struct command cmd_members_commands[] = {
 		.name = "recovery",
 		.arguments = "[FOLDER|DIR]",
 		.summary = "Print or use the recovery paper",
-		.details =
-			"The recovery paper is a list of words. It gets your folders back on a new "
-			"computer when the others are lost or stolen. A device or a bucket that "
-			"has the files must be left.",
+		.details = "The recovery paper is a list of words. It gets your folders back on a "
+			   "new computer when the others are lost or stolen. A computer or a "
+			   "bucket that has the files must be left.",
 		.example = "peerfs recovery --print --paper\n"
 			   "peerfs recovery --restore ~/Documents --at nas.example.org\n"
 			   "peerfs recovery --restore ~/Documents --bucket s3://files/docs "

@@ -109,7 +109,7 @@ const struct command cmd_mount_commands[] = {
 		.arguments = "FOLDER|DIR",
 		.summary = "Unmount a folder",
 		.details = "The folder stays unmounted when the daemon restarts. It is still kept "
-			   "in sync with other devices.",
+			   "in sync with other computers.",
 		.example = "peerfs umount ~/Documents",
 		.options = umount_options,
 		.accepts_bytes = true,

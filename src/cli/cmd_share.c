@@ -26,8 +26,8 @@
 #define MOVE_HELP                                                                                  \
 	"With --adopt, remove each original once its copy is verified and safely stored. This "    \
 	"needs little free space."
-#define KEEP_HELP "Keep a full copy of the folder on this device"
-#define ON_DEMAND_HELP "Store only the files that are used on this device"
+#define KEEP_HELP "Keep a full copy of the folder on this computer"
+#define ON_DEMAND_HELP "Store only the files that are used on this computer"
 #define STORE_HELP "Put the folder's data into DIR, for example on a larger disk"
 #define OWN_MISUSE "--own needs a code, --print or --out, and no --role or --uses"
 #define BOTH_CHOICES "--keep and --on-demand cannot be combined"
@@ -519,7 +519,7 @@ static const struct command_option create_options[] = {
 	{"like", "FOLDER",
 	 "Make it a folder for the team of FOLDER: the same people, roles, last days and owner"},
 	{"to", "DEVICE,...|none",
-	 "Offer the folder to these devices (default: on a terminal, your own computers)"},
+	 "Offer the folder to these computers (default: on a terminal, your own computers)"},
 	{"paper", NULL,
 	 "Let your recovery paper cover it (the default on a terminal, if you have one)"},
 	{"no-paper", NULL, "Do not let your recovery paper cover it, as for a team's folder"},
@@ -527,29 +527,30 @@ static const struct command_option create_options[] = {
 };
 
 static const struct command_option invite_options[] = {
-	{"all", NULL, "Invite to every folder of which this device is an admin"},
+	{"all", NULL, "Invite to every folder of which this computer is an admin"},
 	{"own", NULL,
 	 "It is your own computer: it gets your folders, and with a code it becomes an admin"},
 	{"role", "reader|writer|admin|helper",
-	 "What the new device may do (default: writer, or admin if you answer that it is your "
+	 "What the new computer may do (default: writer, or admin if you answer that it is your "
 	 "own). A helper stores everything and can read nothing."},
 	{"to", "DEVICE",
-	 "Offer the folder to a device that shares another one. It accepts without a code."},
+	 "Offer the folder to a computer that shares another one. It accepts without a code."},
 	{"print", NULL,
 	 "Print an invitation instead of showing a code. Anybody who has it can "
 	 "join without confirmation, so keep it secret."},
 	{"out", "FILE", "Write the invitation to a new file"},
 	{"qr", NULL, "Also show the invitation as a QR code"},
-	{"uses", "N", "How many devices may use the invitation (default: 1)"},
+	{"uses", "N", "How many computers may use the invitation (default: 1)"},
 	{"expires", "DURATION", "How long the invitation is valid (default: 24h)"},
-	{"until", "DATE", "The last day of the new device's access, such as 2027-03-31 or 2w"},
-	{"for", "NAME", "Label the devices that join as this person's"},
+	{"until", "DATE", "The last day of the new computer's access, such as 2027-03-31 or 2w"},
+	{"for", "NAME", "Label the computers that join as this person's"},
 	{"guest", NULL,
 	 "Share only the current files, with a guest. Changes cross while this computer is on."},
 	{"with-history", NULL,
 	 "Share the whole folder, with its deleted files and earlier versions"},
 	{"release", "PATH",
-	 "Let a path that is ignored or held back cross to and from the guest that --for names"},
+	 "Let a path that is ignored, or stays on its side, cross to and from the guest that --for "
+	 "names"},
 	{"current", NULL, "No longer accepted; see --guest"},
 	{"list", NULL, "List the open invitations of all admins"},
 	{"cancel", "ID", "Cancel one of them"},
@@ -559,14 +560,15 @@ static const struct command_option invite_options[] = {
 
 static const struct command_option join_options[] = {
 	{"file", "FILE", "Read the invitation from FILE, or from standard input for -"},
-	{"offer", "ID|NAME", "Accept an offer from another device"},
+	{"offer", "ID|NAME", "Accept an offer from another computer"},
 	{"decline", "ID|NAME", "Decline an offer"},
-	{"name", "NAME", "Give the folder another name on this device"},
+	{"name", "NAME", "Give the folder another name on this computer"},
 	{"at", "HOST[:PORT]",
-	 "The address of the inviting device or of a helper, if neither is found"},
+	 "The address of the inviting computer or of a helper, if neither is found"},
 	{"no-mount", NULL,
 	 "Do not mount the folder. This is the default without DIR if FUSE is unavailable."},
-	{"wait", NULL, "If the inviting device does not answer, wait until the invitation expires"},
+	{"wait", NULL,
+	 "If the inviting computer does not answer, wait until the invitation expires"},
 	{"adopt", NULL,
 	 "Add the files that are already in DIR to the folder. The originals are kept in "
 	 "DIR.before-peerfs."},
@@ -595,15 +597,15 @@ const struct command cmd_share_commands[] = {
 	{
 		.name = "invite",
 		.arguments = "[FOLDER...]",
-		.summary = "Let another device join a folder",
-		.details = "Shows a short code, waits for a device to enter it, and asks before "
-			   "admitting that device. One code can cover several folders. On another "
-			   "network or a VPN, add --at HOST to join, or use a printed invitation. "
-			   "If both devices are behind routers, print one, and run \"peerfs config "
-			   "set device.dht yes\" on both. That is experimental, and uses the "
-			   "BitTorrent DHT, which some workplaces forbid. Or first add a server "
-			   "with a public address: run \"peerfs peers add SERVER\" here, and let "
-			   "the server join as a helper.",
+		.summary = "Let another computer join a folder",
+		.details = "Shows a short code, waits for a computer to enter it, and asks before "
+			   "admitting that computer. One code can cover several folders. On "
+			   "another network or a VPN, add --at HOST to join, or use a printed "
+			   "invitation. If both computers are behind routers, print one, and run "
+			   "\"peerfs config set device.dht yes\" on both. That is experimental, "
+			   "and uses the BitTorrent DHT, which some workplaces forbid. Or first "
+			   "add a server with a public address: run \"peerfs peers add SERVER\" "
+			   "here, and let the server join as a helper.",
 		.example = "peerfs invite docs\n"
 			   "peerfs invite ~/projects/shop\n"
 			   "peerfs invite --all\n"

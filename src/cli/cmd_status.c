@@ -117,11 +117,12 @@ const struct command cmd_status_commands[] = {
 		.name = "status",
 		.arguments = "[FOLDER|PATH]",
 		.summary = "Show the state of all folders, one folder or one path",
-		.details = "Each folder has a verdict. The problems follow, worst first, "
-			   "each with the command that fixes it. A folder is safe when every file "
-			   "is in two places: on this device and a keeper, or on two keepers.\n"
-			   "For a file or directory, status shows how much of it is on this "
-			   "device.",
+		.details =
+			"Each folder has a verdict. The problems follow, worst first, each with "
+			"the command that fixes it. A folder is safe when every file is in two "
+			"places: on this computer and in another's full copy, or in two full "
+			"copies.\n"
+			"For a file or directory, status shows how much of it is on this computer.",
 		.example = "peerfs status\n"
 			   "peerfs status docs\n"
 			   "peerfs status ~/Documents/thesis",
@@ -133,7 +134,7 @@ const struct command cmd_status_commands[] = {
 	{
 		.name = "ls",
 		.arguments = "[PATH]",
-		.summary = "List a directory, and what of it is on this device",
+		.summary = "List a directory, and what of it is on this computer",
 		.example = "peerfs ls ~/Documents",
 		.options = ls_options,
 		.accepts_bytes = true,
@@ -150,7 +151,7 @@ const struct command cmd_status_commands[] = {
 	{
 		.name = "holders",
 		.arguments = "PATH...",
-		.summary = "List the devices that have a file's contents",
+		.summary = "List the computers that have a file's contents",
 		.example = "peerfs holders ~/Documents/thesis.pdf",
 		.accepts_bytes = true,
 		.run = run_why,

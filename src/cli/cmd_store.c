@@ -79,7 +79,7 @@ static const struct command_option fsck_options[] = {
 	{"rebuild", NULL, "Rebuild the index first"},
 	{"repair", NULL, "Keep what is intact, and get the rest from members"},
 	{"accept-loss", NULL, "Repair, and stop waiting for missing changes"},
-	{"import", "DIR", "First copy the contents of another device's store"},
+	{"import", "DIR", "First copy the contents of another computer's store"},
 	{0},
 };
 
@@ -101,8 +101,8 @@ const struct command cmd_store_commands[] = {
 		.arguments = "[FOLDER]",
 		.summary = "Free the space of expired versions now",
 		.details = "The daemon also does this in the background. This command trusts the "
-			   "clock of this device. Versions that it deletes cannot be restored "
-			   "from this device.",
+			   "clock of this computer. Versions that it deletes cannot be restored "
+			   "from this computer.",
 		.example = "peerfs gc docs\n"
 			   "peerfs gc docs --older-than 7d --dry-run",
 		.options = gc_options,

@@ -78,7 +78,7 @@ static const struct command_option events_options[] = {
 static const struct command_option log_options[] = {
 	{"follow", NULL, "Keep printing new lines (short: -f)"},
 	{"lines", "N", "Print the last N lines, or all (short: -n; default: 100)"},
-	{"unit", "NAME", "Show a systemd system unit instead of this device"},
+	{"unit", "NAME", "Show a systemd system unit instead of this computer"},
 	{0},
 };
 

@@ -58,7 +58,7 @@ const struct command cmd_web_commands[] = {
 		.name = "web",
 		/* Only names count: the path of a subdirectory must not publish its folder. */
 		.arguments = "[NAME...]",
-		.summary = "Open a page with the folders, devices, files and conflicts",
+		.summary = "Open a page with folders, computers, files and conflicts",
 		.details =
 			"The page is served on 127.0.0.1 until you press Ctrl-C. Its link contains "
 			"a secret token, which is new each time.\n"
@@ -110,7 +110,7 @@ const struct command cmd_web_commands[] = {
 		.name = "web password",
 		.summary = "Set the gateway's shared password",
 		.details = "This ends the previous password's logins and their links, also on a "
-			   "running gateway. A password also stops working when a device is "
+			   "running gateway. A password also stops working when a computer is "
 			   "revoked, or after a person's last day.",
 		.example = "peerfs web password",
 		.options = password_options,

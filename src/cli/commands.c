@@ -7,7 +7,7 @@
 const struct command_family commands_families[] = {
 	{"Start sharing", cmd_share_commands},
 	{"See the state", cmd_status_commands},
-	{"Choose what is on this device", cmd_contents_commands},
+	{"Choose what is on this computer", cmd_contents_commands},
 	{"Conflicts and earlier versions", cmd_history_commands},
 	{"In a browser", cmd_web_commands},
 	{"Links for outsiders", cmd_link_commands},
@@ -19,7 +19,7 @@ const struct command_family commands_families[] = {
 	{"Settings", cmd_config_commands},
 	{"Watch", cmd_watch_commands},
 	{"The daemon", cmd_daemon_commands},
-	{"This device", cmd_device_commands},
+	{"This computer", cmd_device_commands},
 	{"Maintain a store", cmd_store_commands},
 	{"Object storage", cmd_bucket_commands},
 	{NULL, NULL},

@@ -83,7 +83,7 @@ static void warn_if_absent(const struct change *c, const struct conf *after)
 
 	current_store(c, after, store);
 	if (!files_are_in(store))
-		output_warn("there is no folder \"%s\" on this device yet. The setting applies "
+		output_warn("there is no folder \"%s\" on this computer yet. The setting applies "
 			    "once you create or join it",
 			    c->old.folder);
 }

@@ -106,8 +106,8 @@ static enum exits show_value(const struct conf *conf, const char *key)
 	if (setting.folder[0] && !conf_folder(conf, setting.folder) &&
 	    !locate_by_name(setting.folder, &folder))
 		return client_fail(EXIT_USAGE,
-				   "cannot get %s: there is no folder \"%s\" on this device. Run: "
-				   "peerfs config list",
+				   "cannot get %s: there is no folder \"%s\" on this computer. "
+				   "Run: peerfs config list",
 				   key, setting.folder);
 	output_set_text("key", key);
 	output_set_text("value", setting.value);

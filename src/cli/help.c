@@ -97,7 +97,7 @@ static void print_summary(const struct command *command)
 
 static void print_introduction(void)
 {
-	(void)puts("peerfs shares a folder among your devices, without a server.\n\n"
+	(void)puts("peerfs shares a folder among your computers, without a server.\n\n"
 		   "usage: peerfs COMMAND [ARGUMENTS] [OPTIONS]");
 }
 
@@ -147,9 +147,11 @@ static void list_by_task(void)
 	} tasks[] = {
 		{"Start sharing", {"create", "invite", "join"}},
 		{"See the state", {"status", "web", "why", "du", "doctor"}},
-		{"Choose what is on this device", {"pin", "unpin", "evict", "keep", "wait", "gc"}},
+		{"Choose what is on this computer",
+		 {"pin", "unpin", "evict", "keep", "wait", "gc"}},
 		{"Get work back", {"versions", "restore", "changes", "conflicts", "resolve"}},
-		{"Replace or lose a device", {"devices", "leave", "retire", "revoke", "recovery"}},
+		{"Replace or lose a computer",
+		 {"devices", "leave", "retire", "revoke", "recovery"}},
 		{"Settings", {"config set", "autostart", "pause", "resume", "mount", "umount"}},
 	};
 
@@ -264,9 +266,9 @@ static const char *const hints[][2] = {
 		 "status reports, run: peerfs reject DEVICE"},
 	{"trash", "To list the deleted files, run: peerfs versions DIR. To get one back, run: "
 		  "peerfs restore PATH"},
-	{"add", "To add a folder, run: peerfs create DIR. To add a device, run: peerfs invite"},
-	{"remove", "To remove a folder from this device, run: peerfs leave FOLDER. To remove a "
-		   "lost device, run: peerfs revoke DEVICE"},
+	{"add", "To add a folder, run: peerfs create DIR. To add a computer, run: peerfs invite"},
+	{"remove", "To remove a folder from this computer, run: peerfs leave FOLDER. To remove a "
+		   "lost computer, run: peerfs revoke DEVICE"},
 	{"paper", "To make a recovery paper, run: peerfs recovery --print --paper. To use one, "
 		  "run: peerfs recovery --restore --at HOST"},
 };

@@ -50,7 +50,7 @@ static void print_files(const json_t *folder)
 
 	print_label("Files");
 	if (field_is(folder, "role", "helper"))
-		output_say("stored encrypted; this device cannot read them");
+		output_say("stored encrypted; this computer cannot read them");
 	else if (field_number(folder, "files") && here[0])
 		output_say("%s, %s%s%s", files.text, here, field_flag(unsent, "any") ? "; " : "",
 			   field_text(unsent, "text"));
@@ -86,7 +86,7 @@ static void print_keepers(const json_t *folder)
 	const json_t *member;
 	size_t i;
 
-	(void)fputs(any ? "this device" : "", stdout);
+	(void)fputs(any ? "this computer" : "", stdout);
 	json_array_foreach(json_object_get(folder, "other_members"), i, member)
 	{
 		if (!field_flag(member, "keeper") || field_flag(member, "distrusted"))
@@ -107,18 +107,19 @@ static void print_copies(const json_t *folder, bool verbose)
 	const char *complete = json_object_get(folder, "bucket") ? "all are here or in the bucket"
 								 : "all are here";
 
-	print_label("Keepers");
+	print_label("Copies");
 	print_keepers(folder);
 	if (verbose && copies && !field_is(folder, "role", "helper")) {
 		print_label("");
-		output_say("%s everything",
-			   format_count(copies, "other device keeps", "other devices keep").text);
+		output_say(
+			"%s everything",
+			format_count(copies, "other computer keeps", "other computers keep").text);
 	}
 	if ((!field_flag(folder, "keeps") && !field_flag(folder, "pins")) ||
 	    (!verbose && !unfinished))
 		return;
 	print_label(field_flag(folder, "keeps") ? "" : "Pinned");
-	output_say("this device %s files: %s", field_flag(folder, "keeps") ? "keeps" : "pins",
+	output_say("this computer %s files: %s", field_flag(folder, "keeps") ? "keeps" : "pins",
 		   unfinished ? unfinished : complete);
 }
 
@@ -173,7 +174,7 @@ static void print_members(const json_t *folder)
 	size_t i;
 
 	print_label("Members");
-	output_say("this device, %s", role);
+	output_say("this computer, %s", role);
 	json_array_foreach(members, i, member)
 	{
 		print_label("");
@@ -203,7 +204,7 @@ static void print_connected(const json_t *folders)
 		return;
 	print_label("Members");
 	output_say("%zu of %s connected", json_object_size(connected),
-		   format_count(json_object_size(all), "other device", "other devices").text);
+		   format_count(json_object_size(all), "other computer", "other computers").text);
 }
 
 /* Print one line, unless a healthy folder would then take more than eight. */
@@ -396,7 +397,7 @@ static void print_shared_keepers(const json_t *folders)
 	{
 		json_auto_t *prefix = digest_prefix(set);
 
-		print_label(i ? "" : "Keepers");
+		print_label(i ? "" : "Copies");
 		if (prefix && json_array_size(sets) > 1)
 			output_escaped(stdout, bytes_text(json_string_value(prefix)));
 		print_keepers(json_object_get(set, "first"));
@@ -508,7 +509,7 @@ static void print_everything(const json_t *status, bool verbose)
 	if (!verbose)
 		return;
 	(void)putchar('\n');
-	print_label("Device");
+	print_label("Computer");
 	output_say("%s (%.16s), %s%s", field_text(status, "name"), field_text(status, "device"),
 		   addresses[0] ? "listening on " : "not listening for connections", addresses);
 	print_label("Daemon");

@@ -54,7 +54,7 @@ static enum err file_read(const char *path, struct key_file *ret, char *why, siz
 	if (fd < 0) {
 		if (errno == ENOENT)
 			return ERR_NOENT;
-		(void)snprintf(why, why_len, "cannot read the device key %s: %s", path,
+		(void)snprintf(why, why_len, "cannot read the computer's key %s: %s", path,
 			       strerror(errno));
 		return fail(ERR_IO);
 	}
@@ -259,7 +259,7 @@ static enum err key_make(const char *path, char *why, size_t why_len)
 	if (ok && dirsync_parent(path) < 0) /* No store can be opened without its key. */
 		ok = false;
 	if (!ok)
-		(void)snprintf(why, why_len, "cannot create the device key %s: %s", path,
+		(void)snprintf(why, why_len, "cannot create the computer's key %s: %s", path,
 			       strerror(errno));
 	(void)unlink(temp);
 	return ok ? ERR_OK : fail(ERR_IO);

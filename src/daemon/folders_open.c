@@ -435,7 +435,7 @@ static enum exits name_free(struct daemon *d, const char *name, struct folders_s
 		loop_put(d->loop, open);
 	if (open || files_are_in(store))
 		return folders_failed(s, EXIT_FAILED,
-				      "this device already has a folder \"%s\". Choose another "
+				      "this computer already has a folder \"%s\". Choose another "
 				      "name, or run: peerfs mount %s",
 				      name, name);
 	if (!paths_is_vacant(store))
@@ -515,11 +515,10 @@ enum exits folders_remove(struct daemon *d, struct folder *take_f, enum loss_per
 
 	share_cache(d);
 	if (e)
-		return folders_failed(
-			s, EXIT_FAILED,
-			"this device has left \"%s\", but cannot remove its store %s: "
-			"%s. Check the disk, then run: peerfs daemon restart",
-			name, store, err_text(e));
+		return folders_failed(s, EXIT_FAILED,
+				      "this computer has left \"%s\", but cannot remove its store "
+				      "%s: %s. Check the disk, then run: peerfs daemon restart",
+				      name, store, err_text(e));
 	return EXIT_DONE;
 }
 
@@ -671,10 +670,10 @@ static bool was_admitted_by(struct folder *f, const struct invitation *i)
 
 static enum exits already_member(const struct folder *f, struct folders_say *s)
 {
-	return folders_failed(s, EXIT_FAILED,
-			      "this device is already a member of that folder, as \"%s\". Run: "
-			      "peerfs mount %s",
-			      f->name, f->name);
+	return folders_failed(
+		s, EXIT_FAILED,
+		"this computer is already a member of that folder, as \"%s\". Run: peerfs mount %s",
+		f->name, f->name);
 }
 
 /* Explain a failed join of a device that knows of no removal.  The exit code is that for a member,
@@ -682,16 +681,15 @@ static enum exits already_member(const struct folder *f, struct folders_say *s)
 static enum exits member_join_failed(const struct folder *f, const struct invitation *i,
 				     const struct join_wait *j, enum err e, struct folders_say *s)
 {
-	struct folders_say reason = {"the inviting device did not answer. Check that it is "
-				     "running, and join again."};
+	struct folders_say reason = {
+		"the inviting computer did not answer. Check that it is running, and join again."};
 
 	if (e != ERR_TIMEDOUT)
 		(void)join_failed(i, j, e, &reason);
-	return folders_failed(
-		s, EXIT_FAILED,
-		"this device is already a member of that folder, as \"%s\", unless it "
-		"was removed recently. In that case, the join failed: %s",
-		f->name, reason.text);
+	return folders_failed(s, EXIT_FAILED,
+			      "this computer is already a member of that folder, as \"%s\", unless "
+			      "it was removed recently. In that case, the join failed: %s",
+			      f->name, reason.text);
 }
 
 /*
@@ -768,12 +766,11 @@ static enum exits join_known(struct daemon *d, const struct invitation *i, const
 	if (!is_removed && (is_own || was_admitted_by(f, i)))
 		x = already_member(f, s);
 	else if (!is_removed && host_policy(f->host).paused)
-		x = folders_failed(
-			s, EXIT_FAILED,
-			"this device is already a member of that folder, as \"%s\", unless it was "
-			"removed while the folder was paused. In that case, join again after "
-			"running: peerfs resume %s",
-			name, name);
+		x = folders_failed(s, EXIT_FAILED,
+				   "this computer is already a member of that folder, as \"%s\", "
+				   "unless it was removed while the folder was paused. In that "
+				   "case, join again after running: peerfs resume %s",
+				   name, name);
 	else
 		x = rejoin(d, f, i, how->patient, s);
 	how->has_returned = x == EXIT_DONE;
@@ -791,7 +788,7 @@ static enum exits join_checked(struct daemon *d, struct folders_joining *how,
 	if (e == ERR_VERSION)
 		return folders_failed(s, EXIT_VERSION,
 				      "the invitation comes from a newer version of peerfs. "
-				      "Upgrade peerfs on this device.");
+				      "Upgrade peerfs on this computer.");
 	if (e)
 		return folders_failed(s, EXIT_REFUSED,
 				      "this is not an invitation, or it is damaged. Copy the "
@@ -799,7 +796,7 @@ static enum exits join_checked(struct daemon *d, struct folders_joining *how,
 	if (i.expires_ms && i.expires_ms < clock_wall_ms())
 		return folders_failed(s, EXIT_REFUSED,
 				      "the invitation has expired. Ask for a new one. If it is "
-				      "recent, check the clocks of both devices.");
+				      "recent, check the clocks of both computers.");
 	if (folder_of(d, &i.folder, had)) {
 		(void)snprintf(name, MEMBER_NAME_MAX + 1, "%.*s", MEMBER_NAME_MAX, had);
 		return join_known(d, &i, had, how, s);
@@ -867,7 +864,7 @@ static enum exits recover(struct daemon *d, const struct folders_recovery *how,
 
 	if (folder_of(d, &how->id, had))
 		return folders_failed(s, EXIT_FAILED,
-				      "this device has just recovered or joined that folder, as "
+				      "this computer has just recovered or joined that folder, as "
 				      "\"%s\". Run the command again.",
 				      had);
 	enum exits x = name_free(d, how->name, s);
@@ -933,10 +930,9 @@ enum exits folders_invite(struct daemon *d, const char *name, const struct loop_
 		return folders_failed(s, EXIT_REFUSED,
 				      "only an admin of \"%s\" can invite. Ask an admin.", name);
 	if (e == ERR_UNREACHABLE)
-		return folders_failed(
-			s, EXIT_FAILED,
-			"cannot invite: this device does not accept connections. Run: "
-			"peerfs config set device.listen ADDRESS:PORT");
+		return folders_failed(s, EXIT_FAILED,
+				      "cannot invite: this computer does not accept connections. "
+				      "Run: peerfs config set device.listen ADDRESS:PORT");
 	return e ? folders_failed(s, exits_of(e), "cannot invite: %s", err_text(e)) : EXIT_DONE;
 }
 

@@ -20,8 +20,8 @@ enum exits folders_none(const struct daemon *d, const char *name, struct folders
 
 	if (unopened_get(d->unopened, name, &folder))
 		return folders_failed(s, unopened_exit(&folder), "%s", folder.text);
-	return folders_failed(
-		s, EXIT_NO_SUCH,
-		"there is no folder \"%s\" on this device. To list the folders, run: peerfs status",
-		name);
+	return folders_failed(s, EXIT_NO_SUCH,
+			      "there is no folder \"%s\" on this computer. To list the folders, "
+			      "run: peerfs status",
+			      name);
 }

@@ -18,7 +18,7 @@
 #define SEARCH_USEC UINT64_C(50000000) /* instead, if the search is promising */
 #define OTHER_PATHS_USEC UINT64_C(1500000)
 #define BEACON_USEC UINT64_C(1000000)
-#define NO_ANSWER "cannot join: no answer from the inviting device"
+#define NO_ANSWER "cannot join: no answer from the inviting computer"
 
 /* A public IPv6 address does not count: most laptops have one, behind a firewall. */
 static bool has_public_ipv4(const char *list)
@@ -87,8 +87,8 @@ static void on_inviter_missed(void *arg)
 static void describe_version(const char *who, uint8_t version, char *text, size_t size)
 {
 	(void)snprintf(text, size,
-		       "%s uses protocol version %u, and this device uses version %u. Upgrade "
-		       "peerfs on %s device",
+		       "%s uses protocol version %u, and this computer uses version %u. Upgrade "
+		       "peerfs on %s computer",
 		       who, version, WIRE_VERSION, version > WIRE_VERSION ? "this" : "that");
 }
 
@@ -98,7 +98,7 @@ static void on_other_version(void *arg, bool is_inviter, uint8_t version)
 	char text[sizeof(w->text)];
 
 	if (is_inviter) {
-		describe_version("the inviting device", version, text, sizeof(text));
+		describe_version("the inviting computer", version, text, sizeof(text));
 		join_wait_on_joined(w, ERR_VERSION, text);
 		return;
 	}
@@ -110,8 +110,8 @@ static void on_other_version(void *arg, bool is_inviter, uint8_t version)
 static void on_inviter_too_old(void *arg)
 {
 	join_wait_on_joined(arg, ERR_VERSION,
-			    "the inviting device " FEATURES_TOO_OLD
-			    ". Upgrade peerfs on that device, and join again");
+			    "the inviting computer " FEATURES_TOO_OLD
+			    ". Upgrade peerfs on that computer, and join again");
 }
 
 static void on_search_changed(void *arg, enum reach_target_state state)
@@ -263,12 +263,12 @@ static const char *describe_search(const struct join_wait *w)
 		       "Run: peerfs doctor";
 	switch (w->search) {
 	case REACH_NO_DHT:
-		return "This device cannot use the DHT on this network.\nRun: peerfs doctor";
+		return "This computer cannot use the DHT on this network.\nRun: peerfs doctor";
 	case REACH_BOTH_SYMMETRIC:
 		return "Both networks have a symmetric NAT.\n"
-		       "Move one of the two devices to another network.";
+		       "Move one of the two computers to another network.";
 	case REACH_WRONG_CLOCK:
-		return "The clock of one of the two devices is wrong.\nSet it, and join again.";
+		return "The clock of one of the two computers is wrong.\nSet it, and join again.";
 	case REACH_RECORD_SEEN:
 	case REACH_CONNECTED:
 	case REACH_NO_PATH:
@@ -293,7 +293,7 @@ static void advise_other_network(const struct join_wait *w, const struct invitat
 
 	if (nets_first_public(w->own, address, sizeof(address))) {
 		(void)snprintf(text, size,
-			       "On another network, let it connect to this device%s.\n"
+			       "On another network, let it connect to this computer%s.\n"
 			       "Run there: peerfs peers add %s",
 			       w->patient || w->awaits_dial ? "" : " while you join with --wait",
 			       address);
@@ -303,9 +303,9 @@ static void advise_other_network(const struct join_wait *w, const struct invitat
 		text, size,
 		"On another network, turn on \"Away from home\" at both ends, and join %s.\n"
 		"It uses the BitTorrent DHT, which some workplaces forbid.\n"
-		"Run on each device: peerfs config set device.dht yes\n"
-		"Otherwise the folder needs a running helper with a public address, and "
-		"you a new invitation.\n"
+		"Run on each computer: peerfs config set device.dht yes\n"
+		"Otherwise the folder needs a running helper with a public address, and you a new "
+		"invitation.\n"
 		"To add another folder's helper, run there: peerfs invite FOLDER --to HELPER",
 		reach_secret_is_local(i->secret) ? "with a printed invitation" : "again");
 }
@@ -317,11 +317,10 @@ void join_wait_explain(const struct join_wait *w, const struct invitation *i, ch
 	char advice[2 * WIRE_ADDR_MAX];
 
 	if (w->is_stranger) {
-		(void)snprintf(
-			text, size,
-			"cannot join: the admin that answered cannot check the offer, because "
-			"it shares no other folder with this device. Join again when the "
-			"sender is running, or ask an admin for an invitation.");
+		(void)snprintf(text, size,
+			       "cannot join: the admin that answered cannot check the offer, "
+			       "because it shares no other folder with this computer. Join again "
+			       "when the sender is running, or ask an admin for an invitation.");
 		return;
 	}
 	if (answer) {

@@ -214,8 +214,8 @@ void unopened_add_error(struct map *list, const char *name, const char *store,
 	else if (e == ERR_REFUSED && unopened_store_owner(store, &owner) &&
 		 !device_equal(&owner, device))
 		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},
-		    "cannot open \"%s\": its store %s was created with another device key. To see "
-		    "how to restore that key, run: peerfs doctor",
+		    "cannot open \"%s\": its store %s was created with another computer's key. To "
+		    "see how to restore that key, run: peerfs doctor",
 		    name, store);
 	else if (e == ERR_IO && is_read_only(store))
 		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},

@@ -260,7 +260,7 @@ static bool on_execute(void *share, struct exchange_action *action, struct inode
 	const bool is_batched = exchange_write_defers_flush(action);
 
 	if (!(is_batched ? save_unless_batching(s) : save(s))) {
-		(void)snprintf(why, EXCHANGE_WHY, "the state of the exchange cannot be saved");
+		(void)snprintf(why, EXCHANGE_WHY, "the state of the share cannot be saved");
 		return false;
 	}
 	if (exchange_write_action(s->folders, s->guest, action, ret_created, why)) {

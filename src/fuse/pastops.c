@@ -258,7 +258,7 @@ static void lookup_time(fuse_req_t req, const char *name)
 	pasttimes_use(m->past.times, time_ms, 0, clock_usec()); /* the search may have been long */
 	if (e == ERR_NODATA)
 		refuse_time(req, name, e,
-			    "this device no longer has the history from that time. The setting "
+			    "this computer no longer has the history from that time. The setting "
 			    "keep_versions and \"peerfs gc --older-than\" limit it.");
 	else if (e)
 		answer_error(req, e);

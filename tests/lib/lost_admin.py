@@ -344,7 +344,7 @@ class RemovesMember(Deed):
     def check(self, home):
         if home.is_seen_first:
             home.tablet.run("resume")
-            assert await_problem(home.tablet, "revoked")["text"] == "lap has revoked this device"
+            assert await_problem(home.tablet, "revoked")["text"] == "lap has revoked this computer"
         else:
             await_records(home)
             approve_if_removed(home, "tablet", "writer")
@@ -368,13 +368,13 @@ class RemovesDesk(Deed):
 
     def check(self, home):
         if home.is_seen_first:
-            assert await_problem(home.desk, "revoked")["text"] == "lap has revoked this device"
+            assert await_problem(home.desk, "revoked")["text"] == "lap has revoked this computer"
         elif home.reaches_nas and len(home.members) > 2:  # The PC has brought the revocation.
             assert roles(home.nas)["desk"] == roles(home.nas)["lap"] == "none"
             await_problem(home.nas, "doubtful_removal")
         elif home.reaches_nas:
             assert (await_problem(home.desk, "refused")["text"]
-                    == "nas refuses this device, because lap has removed it")
+                    == "nas refuses this computer, because lap has removed it")
         if home.reaches_nas and home.has_owner:
             home.recover()
         if home.has_owner or not home.reaches_nas:

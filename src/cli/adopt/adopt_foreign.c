@@ -218,7 +218,7 @@ enum exits adopt_foreign_offer_rules(const char *dir, bool is_new_folder)
 		return EXIT_DONE;
 	const bool wants_rules = adopt_foreign_has_rules(dir) &&
 				 confirm_or(true, "Copy the rules of .stignore to " RULES_LOCAL
-						  ", so that those files stay on this device?");
+						  ", so that those files stay on this computer?");
 
 	if (confirm_has_ended()) /* That reads as "no", which would share the files. */
 		return client_fail(EXIT_FAILED,

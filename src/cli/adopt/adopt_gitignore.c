@@ -475,7 +475,7 @@ enum exits adopt_gitignore_apply(const char *dir, const struct adopt_proposal *p
 	if (is_new_folder && !adopt_rules_append(root, RULES_SHARED, &lines))
 		return fail_to_add(dir, RULES_SHARED);
 	if (!is_new_folder && has_rules_to_share)
-		output_say("to ignore them on every device, copy the new lines of %s to %s",
+		output_say("to ignore them on every computer, copy the new lines of %s to %s",
 			   RULES_LOCAL, RULES_SHARED);
 	return EXIT_DONE;
 }
@@ -493,7 +493,7 @@ static enum adopt_ignoring ask(const char *dir, const struct adopt_proposal *p)
 	if (p->ignored.count) {
 		output_say("Tools can make these directories in %s again:", dir);
 		show(&p->ignored);
-		if (!confirm_or(true, "Ignore them? They then stay on this device, and get no "
+		if (!confirm_or(true, "Ignore them? They then stay on this computer, and get no "
 				      "second copy."))
 			return ADOPT_IGNORE_NONE;
 	}

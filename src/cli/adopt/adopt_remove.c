@@ -65,7 +65,7 @@ static void keep_after_error(struct adopt_job *job, const struct adopt_removal *
 		keep(job, r, ADOPT_KEPT_FOR_NOW, "its copy is not safely stored yet");
 	else if (error == EREMOTE)
 		keep(job, r, ADOPT_KEPT_FOR_NOW,
-		     "its copy cannot be stored on this device. Free some space, or raise "
+		     "its copy cannot be stored on this computer. Free some space, or raise "
 		     "cache_size");
 	else if (error == ENOSPC && job->copies_nothing) /* removing the others makes room */
 		keep(job, r, ADOPT_KEPT_FOR_NOW, "the disk was too full to remove it safely");

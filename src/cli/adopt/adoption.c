@@ -447,11 +447,10 @@ static enum exits run_connected(struct setting *s)
 	if (!status || !folder)
 		x = explain_stop(s, ENOTCONN);
 	else if (!role_parse(field_text(folder, "role"), &role) || role < ROLE_WRITER)
-		x = client_fail(
-			EXIT_REFUSED,
-			"cannot add the files in %s to \"%s\": this device may not write to it. "
-			"On an admin's device, run: peerfs role %s writer",
-			r->source, r->folder, output_quote(s->device));
+		x = client_fail(EXIT_REFUSED,
+				"cannot add the files in %s to \"%s\": this computer may not write "
+				"to it. On an admin's computer, run: peerfs role %s writer",
+				r->source, r->folder, output_quote(s->device));
 	else
 		x = run_in_mount(s);
 	return x;
@@ -537,7 +536,7 @@ enum exits adoption_remove_originals(const char *folder, const char *dir, bool f
 		result = result ? result : x;
 	}
 	if (!has_originals)
-		output_say("\"%s\" has no originals on this device", folder);
+		output_say("\"%s\" has no originals on this computer", folder);
 	return result;
 }
 

@@ -48,8 +48,8 @@ enum exits plain_copy_make(const char *dir, const char *copy, uint64_t *ret_file
 			"cannot copy %s: it needs %s of free space, and the disk has %s. "
 			"Free some space, or mount the folder on a larger disk.",
 			dir, format_bytes(size.bytes).text, format_bytes(available).text);
-	output_say("copying %s needs %s of free space. Changes that other devices make from now on "
-		   "may be missing from the copy.",
+	output_say("copying %s needs %s of free space. Changes that other computers make from now "
+		   "on may be missing from the copy.",
 		   dir, format_bytes(size.bytes).text);
 	(void)fflush(stdout);
 	struct adopt_job *job = adopt_job_new(dir);

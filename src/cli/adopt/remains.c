@@ -78,9 +78,8 @@ json_t *remains_list(const char *folder, bool keeps_files)
 void remains_report(json_t *list)
 {
 	for (size_t i = 0; i < json_array_size(list); i++)
-		output_warn(
-			"%s is still on this device. Look through its files before you delete it, "
-			"because the folder may lack some.",
-			json_string_value(json_array_get(list, i)));
+		output_warn("%s is still on this computer. Look through its files before you "
+			    "delete it, because the folder may lack some.",
+			    json_string_value(json_array_get(list, i)));
 	output_set("left_behind", json_incref(list));
 }

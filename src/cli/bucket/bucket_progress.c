@@ -105,7 +105,7 @@ static void print_usage(const json_t *bucket)
 			   format_bytes(field_number(bucket, "old_version_bytes")).text);
 	else if (field_flag(bucket, "has_old_versions"))
 		output_say("            more in old object versions, which may have purged data");
-	output_say("  Cached    %s on this device",
+	output_say("  Cached    %s on this computer",
 		   format_bytes(field_number(bucket, "cached_bytes")).text);
 	output_say("  Requests  %s since the daemon started",
 		   format_number(field_number(bucket, "requests")).text);

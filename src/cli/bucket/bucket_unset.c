@@ -149,7 +149,7 @@ enum exits bucket_unset(const char *folder)
 	if (x)
 		return x;
 	output_set_text("name", folder);
-	output_say("\"%s\" no longer uses a bucket. Its contents are on this device, and %sthe "
+	output_say("\"%s\" no longer uses a bucket. Its contents are on this computer, and %sthe "
 		   "saved credentials are deleted.",
 		   folder, retains ? "" : "its objects and ");
 	if (retains)

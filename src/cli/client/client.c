@@ -60,8 +60,8 @@ bool client_is_roots(const char *path)
 		return false;
 	if (caller_owns(path))
 		return true;
-	output_warn("using %s as user %u, who owns the device and can change that path. To use it "
-		    "as root, choose a directory in which that user cannot write.",
+	output_warn("using %s as user %u, who owns the computer and can change that path. To use "
+		    "it as root, choose a directory in which that user cannot write.",
 		    path, (unsigned)geteuid());
 	return false;
 }
@@ -355,7 +355,7 @@ enum exits client_not_running(const struct paths *p)
 	if (!locate_any())
 		return client_fail(
 			EXIT_NO_DAEMON, CLIENT_NO_DAEMON
-			", and this device has no folders yet. Run \"peerfs create DIR\" to "
+			", and this computer has no folders yet. Run \"peerfs create DIR\" to "
 			"share a directory, or \"peerfs join CODE\" to join a folder.");
 	return client_fail(EXIT_NO_DAEMON, CLIENT_NO_DAEMON ". Run: peerfs daemon start");
 }

@@ -143,7 +143,8 @@ enum exits exchange_client_await(const char *id, json_t **ret_state)
 
 	*ret_state = nullptr;
 	if (!before)
-		return client_fail(EXIT_NO_SUCH, "this computer does not exchange that directory");
+		return client_fail(EXIT_NO_SUCH,
+				   "this computer does not run a share of that directory");
 	await_saves(id);
 	struct progress bar = progress_start("Sharing");
 

@@ -70,7 +70,7 @@ enum exits nesting_check(const char *dir)
 		return client_fail(
 			EXIT_FAILED,
 			"cannot mount on %s: it is inside the peerfs folder %.*s. A rename on "
-			"another device would unmount it, and files saved there would then be "
+			"another computer would unmount it, and files saved there would then be "
 			"shared. Choose a place outside that folder, or in an existing top-level "
 			"directory that its " RULES_SHARED " ignores.",
 			dir, (int)n.outer_len, dir);
@@ -83,10 +83,9 @@ enum exits nesting_check(const char *dir)
 			dir, (int)n.outer_len, dir);
 	if (is_safe)
 		return EXIT_DONE;
-	output_warn(
-		"%s is inside the peerfs folder %.*s. A rename on another device can unmount it, "
-		"and files saved there would then be shared. To move it, unmount it and run: "
-		"peerfs mount FOLDER DIR",
-		dir, (int)n.outer_len, dir);
+	output_warn("%s is inside the peerfs folder %.*s. A rename on another computer can unmount "
+		    "it, and files saved there would then be shared. To move it, unmount it and "
+		    "run: peerfs mount FOLDER DIR",
+		    dir, (int)n.outer_len, dir);
 	return EXIT_DONE;
 }

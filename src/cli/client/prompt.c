@@ -131,8 +131,8 @@ enum exits prompt_code(prompt_judge *judge, void *arg)
 	explicit_bzero(text, sizeof(text));
 	if (is_accepted)
 		return EXIT_DONE;
-	return client_fail(EXIT_USAGE, "no code was entered. To get one, run this on a "
-				       "device that has the folder: peerfs invite FOLDER");
+	return client_fail(EXIT_USAGE, "no code was entered. To get one, run this on a computer "
+				       "that has the folder: peerfs invite FOLDER");
 }
 
 enum exits prompt_secret(const char *question, char ret[PROMPT_SECRET_MAX])

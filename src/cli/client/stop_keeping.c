@@ -17,15 +17,15 @@ static void explain(uint64_t copies)
 	char text[256];
 
 	if (copies == 0) {
-		confirm_explain("This device keeps a full copy. No other device has confirmed "
+		confirm_explain("This computer keeps a full copy. No other computer has confirmed "
 				"all the files yet.");
 		return;
 	}
-	(void)snprintf(text, sizeof(text),
-		       "This device keeps a full copy. Without it, the files are kept on %s.%s",
-		       format_count(copies, "other device", "other devices").text,
-		       stop_keeping_is_safe(copies) ? ""
-						    : "\nThey are then lost if that device fails.");
+	(void)snprintf(
+		text, sizeof(text),
+		"This computer keeps a full copy. Without it, the files are kept on %s.%s",
+		format_count(copies, "other computer", "other computers").text,
+		stop_keeping_is_safe(copies) ? "" : "\nThey are then lost if that computer fails.");
 	confirm_explain(text);
 }
 

@@ -44,11 +44,11 @@ static enum exits change(struct secrets *s)
 		return client_fail(EXIT_FAILED, "%s", s->why);
 	output_set("passphrase", json_boolean(s->typed[0]));
 	if (!s->typed[0]) {
-		output_say("this device's key now has no passphrase");
+		output_say("this computer's key now has no passphrase");
 		return EXIT_DONE;
 	}
 	output_say("the passphrase is set. After each boot, run: peerfs unlock");
-	output_say("It stops a thief from acting as this device, but not from reading its disk. "
+	output_say("It stops a thief from acting as this computer, but not from reading its disk. "
 		   "See peerfs-security(7).");
 	return EXIT_DONE;
 }
@@ -57,7 +57,7 @@ static enum exits no_passphrase(void)
 {
 	return client_fail(
 		EXIT_FALSE,
-		"this device's key has no passphrase. To set one, run: peerfs passphrase");
+		"this computer's key has no passphrase. To set one, run: peerfs passphrase");
 }
 
 static enum exits give(struct secrets *s)

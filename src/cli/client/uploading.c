@@ -93,9 +93,9 @@ static void warn(const json_t *folder)
 	size_t i;
 
 	if (!files) {
-		output_warn(
-			"some files in \"%s\" may not have left this device; not all were checked",
-			name);
+		output_warn("some files in \"%s\" may not have left this computer; not all were "
+			    "checked",
+			    name);
 		return;
 	}
 	json_array_foreach(json_object_get(folder, "paths"), i, path)
@@ -103,8 +103,8 @@ static void warn(const json_t *folder)
 		wr_bytes(&names, bytes_text(i ? ", " : ": "));
 		wr_bytes(&names, bytes_text(output_quote(json_string_value(path))));
 	}
-	output_warn("no keeper or helper has confirmed %s%s (%s) in \"%s\", which may be only on "
-		    "this device%.*s%s",
+	output_warn("no helper or computer with a full copy has confirmed %s%s (%s) in \"%s\", "
+		    "which may be only on this computer%.*s%s",
 		    field_flag(folder, "whole") ? "" : "at least ",
 		    format_count(files, "file", "files").text,
 		    format_bytes(field_number(folder, "bytes")).text, name, (int)names.len,

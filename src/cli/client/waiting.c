@@ -192,7 +192,7 @@ static enum exits wait_until(struct waiting *w)
 		enum exits x = ask(w, !announces, &done);
 
 		if (done && announces) {
-			progress_show_text(&w->bar, "Checking the keepers' disks");
+			progress_show_text(&w->bar, "Checking the disks of the full copies");
 			x = ask(w, true, &done);
 		}
 		if (x || done)

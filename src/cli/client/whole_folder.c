@@ -39,11 +39,10 @@ enum exits whole_folder_refuse(const struct call *call, int index)
 
 	if (!is_part(call, index, &folder))
 		return EXIT_DONE;
-	return client_fail(
-		EXIT_USAGE,
-		"nothing was erased: %s applies to the whole folder, not only to %s. If you "
-		"mean that, give its name, \"%s\". To erase only this path's history, on "
-		"every device, run: peerfs purge %s",
-		call->command->name, call->typed[index], folder.name,
-		output_quote(call->typed[index]));
+	return client_fail(EXIT_USAGE,
+			   "nothing was erased: %s applies to the whole folder, not only to %s. If "
+			   "you mean that, give its name, \"%s\". To erase only this path's "
+			   "history, on every computer, run: peerfs purge %s",
+			   call->command->name, call->typed[index], folder.name,
+			   output_quote(call->typed[index]));
 }

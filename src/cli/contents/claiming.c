@@ -152,12 +152,11 @@ static enum exits refuse_unconfirmed(const struct job *j, const json_t *answer)
 			"cannot claim %s: quarantined changes may contain another claim. "
 			"Run: peerfs status",
 			j->path);
-	return client_fail(
-		EXIT_TIME, "cannot claim %s: no confirmation from %s. %s", j->path,
-		names(answer, lacks_only_absent ? "disconnected" : "unconfirmed"),
-		j->via ? "Run: peerfs peers"
-		       : "More than half of the writers must confirm. To ask only one device, "
-			 "give every job the same --via DEVICE.");
+	return client_fail(EXIT_TIME, "cannot claim %s: no confirmation from %s. %s", j->path,
+			   names(answer, lacks_only_absent ? "disconnected" : "unconfirmed"),
+			   j->via ? "Run: peerfs peers"
+				  : "More than half of the writers must confirm. To ask only one "
+				    "computer, give every job the same --via DEVICE.");
 }
 
 static enum exits acquire(const struct job *j, json_t **answer)
@@ -293,7 +292,7 @@ static void finish(const struct job *j, const json_t *claim)
 			break;
 	}
 	if (was_forced)
-		output_warn("another device released the claim on %s by force", j->path);
+		output_warn("another computer released the claim on %s by force", j->path);
 	else if (names(answer, "unconfirmed")[0])
 		output_warn("the release has yet to reach %s", names(answer, "unconfirmed"));
 	else if (answer && !field_flag(answer, "done"))
@@ -346,7 +345,7 @@ enum exits claiming_claim(const struct call *call)
 	if (j.command && j.timeout_ms &&
 	    !await_local_turn(&j, MIN(j.timeout_ms, (uint64_t)SILENT_MS)) &&
 	    j.timeout_ms > SILENT_MS) {
-		output_warn("waiting: another command on this device is first in line for %s. To "
+		output_warn("waiting: another command on this computer is first in line for %s. To "
 			    "see the holder, run: peerfs claims",
 			    j.path);
 		(void)await_local_turn(&j, j.timeout_ms - SILENT_MS);
@@ -413,7 +412,7 @@ static void print_claims(const json_t *answer)
 		output_say("%s/%s: claimed by %s%s%s %s",
 			   field_text(c, field_text(c, "mount")[0] ? "mount" : "folder"),
 			   field_text(c, "path"), holder_prefix(c), field_text(c, "name"),
-			   field_flag(c, "mine") ? " (this device)" : "",
+			   field_flag(c, "mine") ? " (this computer)" : "",
 			   wording_age(field_number(c, "since_ms")).text);
 	}
 	if (!count)

@@ -73,10 +73,10 @@ static enum exits report_unchecked(const char *path, const json_t *survey,
 		const uint64_t ms = field_number(keeper, "contact_ms");
 
 		if (field_flag(keeper, "bucket_failing"))
-			return client_fail(EXIT_LAST_COPY,
-					   "cannot evict %s: the keeper %s cannot use its bucket. "
-					   "Run: peerfs status",
-					   path, field_text(keeper, "name"));
+			return client_fail(
+				EXIT_LAST_COPY,
+				"cannot evict %s: %s cannot use its bucket. Run: peerfs status",
+				path, field_text(keeper, "name"));
 		output_warn("%s: %s also on %s, but it has %s%s.", path,
 			    wording_files(keeper, "was", "were").text, field_text(keeper, "name"),
 			    ms ? "been unreachable since " : "not passed a check just now",
@@ -102,34 +102,34 @@ static enum exits report_reason(const char *path, const json_t *o, bool force)
 	if (files(o, "held") && field_number(o, "keepers_silent") && !force)
 		return client_fail(
 			EXIT_LAST_COPY,
-			"cannot evict %s in %s: a keeper was replaced or has been silent for seven "
-			"days, so this may be the last copy. Connect the keeper. Run: peerfs "
-			"holders %s",
+			"cannot evict %s in %s: a computer with a full copy was replaced or has "
+			"been unreachable for seven days, so this may be the last copy. Connect "
+			"that computer. Run: peerfs holders %s",
 			count_of(o, "held", "file", "files").text, path, output_quote(path));
 	if (show_is_renewing(o))
-		return client_fail(
-			EXIT_LAST_COPY,
-			"cannot evict %s in %s yet: a keeper must confirm its copy again. "
-			"Connect the keeper. Run: peerfs holders %s",
-			count_of(o, "held", "file", "files").text, path, output_quote(path));
+		return client_fail(EXIT_LAST_COPY,
+				   "cannot evict %s in %s yet: a computer must confirm its full "
+				   "copy again. Connect that computer. Run: peerfs holders %s",
+				   count_of(o, "held", "file", "files").text, path,
+				   output_quote(path));
 	if (files(o, "held"))
 		return client_fail(EXIT_LAST_COPY,
-				   "cannot evict %s in %s: too few keepers have a copy. Run: "
-				   "peerfs holders %s",
+				   "cannot evict %s in %s: too few full copies have the contents. "
+				   "Run: peerfs holders %s",
 				   count_of(o, "held", "file", "files").text, path,
 				   output_quote(path));
 	if (files(o, "kept") && has_bucket(field_text(o, "folder")))
 		return client_fail(
 			EXIT_PARTLY,
-			"cannot evict %s in %s: this device is a keeper with a bucket. To "
-			"limit the copies on this disk, run: peerfs config set "
-			"folder.%s.cache_size SIZE",
+			"cannot evict %s in %s: this computer is a keeper with a bucket. To limit "
+			"the copies on this disk, run: peerfs config set folder.%s.cache_size SIZE",
 			count_of(o, "kept", "file", "files").text, path, field_text(o, "folder"));
 	if (files(o, "kept"))
-		return client_fail(
-			EXIT_PARTLY,
-			"cannot evict %s in %s: this device is a keeper. Run: peerfs keep %s none",
-			count_of(o, "kept", "file", "files").text, path, output_quote(path));
+		return client_fail(EXIT_PARTLY,
+				   "cannot evict %s in %s: this computer keeps a full copy. Run: "
+				   "peerfs keep %s none",
+				   count_of(o, "kept", "file", "files").text, path,
+				   output_quote(path));
 	if (is_all_pinned(o))
 		return client_fail(EXIT_PARTLY, "cannot evict %s: %s pinned. Run: peerfs unpin %s",
 				   path, count_of(o, "pinned", "file is", "files are").text,
@@ -143,8 +143,8 @@ static enum exits report_reason(const char *path, const json_t *o, bool force)
 }
 
 #define DEFERRAL                                                                                   \
-	"%s: %s on this device until a keeper has verified its copy. To free the space now, at "   \
-	"the risk of deleting the last copy, run: peerfs evict --force %s"
+	"%s: %s on this computer until another has verified its full copy. To free the space "     \
+	"now, at the risk of deleting the last copy, run: peerfs evict --force %s"
 
 /* Report deferred files.  If another failure has been reported, its exit status stays. */
 static enum exits report_deferral(const char *path, const json_t *deferred, enum exits failure)
@@ -161,8 +161,8 @@ static enum exits report_deferral(const char *path, const json_t *deferred, enum
 static enum exits report_unverified(const char *path, const json_t *survey)
 {
 	return client_fail(EXIT_LAST_COPY,
-			   "cannot evict all of %s: too few keepers have confirmed their copy. "
-			   "Try again after: peerfs wait %s --copies %u",
+			   "cannot evict all of %s: too few computers have confirmed their full "
+			   "copy. Try again after: peerfs wait %s --copies %u",
 			   path, output_quote(path),
 			   (unsigned)field_number(survey, "copies_wanted"));
 }
@@ -173,7 +173,7 @@ static enum exits report_unused(const char *path, const json_t *before, const js
 	const uint64_t was = field_number(before, "local"), is = field_number(after, "local");
 
 	if (!output_is_json())
-		output_say("freed %s; %s remain on this device",
+		output_say("freed %s; %s remain on this computer",
 			   format_bytes(was - MIN(was, is)).text, format_bytes(is).text);
 	if (files(after, "held") || files(after, "kept"))
 		return report_reason(path, after, false);
@@ -212,10 +212,11 @@ static enum exits report_outcome(const char *path, const json_t *before, const j
 		return report_deferral(path, json_object_get(after, "deferred"), x);
 	if (x || !evictable_bytes(after) || evictable_bytes(after) != evictable_bytes(before))
 		return x;
-	return client_fail(EXIT_PARTLY,
-			   "cannot free any space in %s: what is left is holes, or also belongs to "
-			   "files or old versions that must stay on this device. Run: peerfs du %s",
-			   path, output_quote(path));
+	return client_fail(
+		EXIT_PARTLY,
+		"cannot free any space in %s: what is left is holes, or also belongs to files or "
+		"old versions that must stay on this computer. Run: peerfs du %s",
+		path, output_quote(path));
 }
 
 static enum exits evict_and_wait(const char *path, enum evict_files_mode mode)

@@ -80,7 +80,7 @@ static enum exits move_all(const json_t *plan, bool shares, bool unshares)
 	output_say("%zu shared, %zu unshared", shared, unshared);
 	if (unshared) {
 		output_say("Unshared entries stay in the history. To get its own copy, run on "
-			   "another device:");
+			   "another computer:");
 		output_say("  peerfs restore PATH && peerfs ignore apply PATH");
 		output_say("For a secret, change it, and erase its history on an admin:");
 		output_say("  peerfs purge PATH");
@@ -125,15 +125,15 @@ static enum exits confirm_and_move(const struct call *call, const json_t *plan)
 		output_document(plan);
 	list_action(plan, "share", "Sharing lets every member read an entry:");
 	list_action(plan, "unshare",
-		    "Unsharing keeps an entry on this device, and removes it from all others:");
+		    "Unsharing keeps an entry on this computer, and removes it from all others:");
 	if (total > json_array_size(entries))
 		output_say("and %zu more, which need another run",
 			   total - json_array_size(entries));
 	if (!total)
 		output_say("everything agrees with the ignore rules");
 	if (field_number(plan, "local"))
-		output_say(
-			"Other devices also lose the entries that only .peerfsignore.local names.");
+		output_say("Other computers also lose the entries that only .peerfsignore.local "
+			   "names.");
 	if (field_number(plan, "private"))
 		output_say(
 			"That file is personal, or a copy of an ignored one. Check that it has no "
@@ -146,7 +146,7 @@ static enum exits confirm_and_move(const struct call *call, const json_t *plan)
 		return client_fail(EXIT_USAGE,
 				   "nothing was changed, because there is no terminal. Add --yes.");
 	const bool shares = confirm_action(plan, "share", "Share", "with all members");
-	const bool unshares = confirm_action(plan, "unshare", "Delete", "from all other devices");
+	const bool unshares = confirm_action(plan, "unshare", "Delete", "from all other computers");
 
 	return (shares || unshares) && !confirm_has_ended()
 		       ? move_all(plan, shares, unshares)

@@ -120,7 +120,7 @@ static json_t *fetch_obstacle(const char *path, const json_t *why)
 				    output_quote(folder));
 	if (is_blocked_by(why, "offline") ||
 	    (!too_large && !full && is_blocked_by(why, "offline holder")))
-		return json_sprintf("No device that is known to have the contents is connected. "
+		return json_sprintf("No computer that is known to have the contents is connected. "
 				    "Run: peerfs why %s",
 				    output_quote(path));
 	if (too_large)
@@ -130,21 +130,21 @@ static json_t *fetch_obstacle(const char *path, const json_t *why)
 				    format_bytes(limit).text, folder, output_quote(path));
 	if (full && show_space_history_matters(space, limit))
 		return json_sprintf(
-			"%s of history leaves too little room in cache_size (%s). Pin the path, or "
-			"erase the history with: peerfs gc %s --older-than 0",
+			"%s of history leaves too little free space in cache_size (%s). Pin the "
+			"path, or erase the history with: peerfs gc %s --older-than 0",
 			format_bytes(field_number(space, "history")).text, format_bytes(limit).text,
 			output_quote(folder));
 	if (full)
 		return json_sprintf(
-			"Files that cannot be evicted leave too little room in cache_size (%s). "
-			"Raise folder.%s.cache_size, or run: peerfs pin %s",
+			"Files that cannot be evicted leave too little free space in cache_size "
+			"(%s). Raise folder.%s.cache_size, or run: peerfs pin %s",
 			format_bytes(limit).text, folder, output_quote(path));
 	if (is_blocked_by(why, "no space"))
 		return json_sprintf(
 			"The disk has no free space beyond keep_free. Run: peerfs status %s",
 			output_quote(folder));
-	return json_sprintf("Either no connected device has the contents, or there is no room for "
-			    "them. Run: peerfs why %s",
+	return json_sprintf("Either no connected computer has the contents, or there is no free "
+			    "space for them. Run: peerfs why %s",
 			    output_quote(path));
 }
 
@@ -171,7 +171,7 @@ static enum exits in_bucket_failure(const char *command, const char *path, const
 
 	return client_fail(
 		strcmp(command, "fetch") == 0 ? EXIT_NOT_HERE : EXIT_PARTLY,
-		"cannot %s all of %s on this disk: %s in this device's bucket, and the disk is "
+		"cannot %s all of %s on this disk: %s in this computer's bucket, and the disk is "
 		"only a cache. To have all contents here, run: peerfs bucket unset %s",
 		strcmp(command, "fetch") == 0 ? "put" : "hold", path,
 		count_of(o, "in_bucket", "file is", "files are").text, output_quote(folder));
@@ -317,18 +317,17 @@ static enum exits keep_on_helper(const struct nearby *a, bool all)
 				    "device", a->device);
 
 	x = request ? client_once(false, "hold", with_path(path, request), NULL)
-		    : client_fail(EXIT_USAGE, "invalid device name: it is not UTF-8");
+		    : client_fail(EXIT_USAGE, "invalid computer name: it is not UTF-8");
 	if (!x && output_is_json())
 		x = one("keep", path, a);
 	else if (!x && all)
-		output_say("%s is a keeper. To wait until it has everything, run: peerfs wait %s "
-			   "--copies 1",
+		output_say("%s keeps a full copy. To wait until it has everything, run: peerfs "
+			   "wait %s --copies 1",
 			   a->device, output_quote(a->paths[0]));
 	else if (!x)
-		output_say(
-			"%s is not a keeper. It may still have the only copy of evicted files. To "
-			"check, run: peerfs status",
-			a->device);
+		output_say("%s keeps no full copy. It may still have the only copy of evicted "
+			   "files. To check, run: peerfs status",
+			   a->device);
 	free(path);
 	return x;
 }
@@ -447,8 +446,8 @@ static enum exits scrub_outcome(const json_t *folders)
 		if (number(f, "left"))
 			x = client_fail(
 				EXIT_PARTLY,
-				"cannot repair %s of \"%s\": no connected device has a good copy. "
-				"Repair resumes when one connects. Run: peerfs peers",
+				"cannot repair %s of \"%s\": no connected computer has a good "
+				"copy. Repair resumes when one connects. Run: peerfs peers",
 				format_count((uint64_t)number(f, "left"), "damaged block",
 					     "damaged blocks")
 					.text,

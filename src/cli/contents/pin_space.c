@@ -61,8 +61,8 @@ enum exits pin_space_check(const char *path)
 	if (s.absent <= pin_space_room(&s))
 		return EXIT_DONE;
 	return client_fail(EXIT_NO_SPACE,
-			   "cannot pin %s: it needs %s, and this disk has room for %s%s. Pin less, "
-			   "or free some space.",
+			   "cannot pin %s: it needs %s, and this disk has free space for %s%s. Pin "
+			   "less, or free some space.",
 			   output_quote(path), format_bytes(s.absent).text,
 			   format_bytes(pin_space_room(&s)).text,
 			   s.absent_elsewhere ? " beside the other pins" : "");

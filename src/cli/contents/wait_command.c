@@ -21,12 +21,10 @@ static enum exits report_timeout(const struct waiting_limit *limit, const char *
 			EXIT_TIME,
 			"timed out: the daemon has not answered yet. Run: peerfs status");
 	if (limit->checking[0])
-		return client_fail(
-			EXIT_TIME,
-			"timed out: the keeper %s has confirmed the contents, but has not "
-			"finished checking its disk. Wait longer, or run on %s: peerfs "
-			"status",
-			limit->checking, limit->checking);
+		return client_fail(EXIT_TIME,
+				   "timed out: %s has confirmed the contents, but has not finished "
+				   "checking its disk. Wait longer, or run on %s: peerfs status",
+				   limit->checking, limit->checking);
 	return client_fail(EXIT_TIME, "timed out: %s. Run: peerfs %s%s", unmet,
 			   path ? "why " : "status", path ? output_quote(path) : "");
 }
@@ -41,9 +39,9 @@ static enum exits wait_for_goals(const struct wait_command *a, const char *path,
 		const char *unmet;
 	} goals[] = {
 		{a->pushed || is_plain, WAITING_PUSHED,
-		 "no member has confirmed this device's changes yet"},
-		{a->pulled, WAITING_PULLED, "this device is not known to be up to date yet"},
-		{a->copies != NULL, WAITING_COPIES, "too few keepers have the contents yet"},
+		 "no member has confirmed this computer's changes yet"},
+		{a->pulled, WAITING_PULLED, "this computer is not known to be up to date yet"},
+		{a->copies != NULL, WAITING_COPIES, "too few full copies have the contents yet"},
 		{a->helper, WAITING_HELPER, "no helper has the contents yet"},
 	};
 
@@ -62,7 +60,7 @@ static enum exits wait_for_goals(const struct wait_command *a, const char *path,
 	if (is_plain && !uploading_finish(path, NULL, limit->deadline_usec))
 		return client_fail(
 			EXIT_TIME,
-			"some files have not left this device. To see why, run: peerfs status");
+			"some files have not left this computer. To see why, run: peerfs status");
 	return a->ready ? wait_ready_run(path, limit) : EXIT_DONE;
 }
 

@@ -26,7 +26,8 @@ void check_daemon_setup(struct check *c)
 	}
 	if (json_array_size(in->folders) || in->conf_error[0])
 		return;
-	json_t *p = problem_add(c->problems, PROBLEM_NO_FOLDERS, "this device has no folders yet");
+	json_t *p =
+		problem_add(c->problems, PROBLEM_NO_FOLDERS, "this computer has no folders yet");
 
 	problem_fix(p, "To share a directory", "peerfs create DIR");
 	problem_fix(p, "To join a folder", "peerfs join CODE");
@@ -184,7 +185,7 @@ static void check_user_unit(struct check *c, const struct autostart_state *state
 	if (state->lingering != LINGERING_AVAILABLE || !autostart_serves_others(c->inputs->folders))
 		return;
 	p = problem_add(c->problems, PROBLEM_NO_LINGERING,
-			"other devices rely on this one, but peerfs stops when you log out");
+			"other computers rely on this one, but peerfs stops when you log out");
 	problem_fix(p, "To keep it running", "loginctl enable-linger %s", account_name());
 }
 
@@ -243,7 +244,7 @@ void check_daemon_autostart(struct check *c)
 		return;
 	}
 	if (state.taken) {
-		check_skip(c, "autostart is used by a device with another PEERFS_HOME");
+		check_skip(c, "autostart is used by a computer with another PEERFS_HOME");
 		return;
 	}
 	json_t *p = problem_add(c->problems, PROBLEM_AUTOSTART_OFF, "autostart is off");

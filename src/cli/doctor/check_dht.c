@@ -15,7 +15,7 @@ static const struct step {
 } steps[] = {
 	{"contact", "no DHT node answers",
 	 "This network may have a login page, or block UDP or BitTorrent."},
-	{"address", "DHT nodes answer, but do not agree on this device's outside address",
+	{"address", "DHT nodes answer, but do not agree on this computer's outside address",
 	 "This network may have several outside addresses, or too few nodes answer."},
 	{"write", "DHT nodes answer, but none stores a record",
 	 "A firewall may drop large UDP packets, or the nodes limit this address."},
@@ -80,10 +80,11 @@ void check_dht(struct check *c)
 		return;
 	}
 	if (field_is(test, "step", "passed") && !field_flag(dht, "wrong_clock")) {
-		check_ok(c,
-			 "DHT nodes answer, see this device at %s%s, store a record and return it",
-			 field_text(dht, "address"),
-			 field_is(dht, "nat", "symmetric") ? " behind a symmetric NAT" : "");
+		check_ok(
+			c,
+			"DHT nodes answer, see this computer at %s%s, store a record and return it",
+			field_text(dht, "address"),
+			field_is(dht, "nat", "symmetric") ? " behind a symmetric NAT" : "");
 		return;
 	}
 	if (!dht_notes_check_program(c->problems, dht) && !dht_notes_check_device(c->problems, dht))

@@ -174,9 +174,10 @@ static void report_absent(struct check *c, const json_t *member)
 	const bool is_cut_off = field_is(member, "role", "helper") && !count_reachable(c->folder);
 	const json_t *failure;
 	size_t i;
-	json_t *p = problem_add(c->problems, is_cut_off ? PROBLEM_OFFLINE : PROBLEM_MEMBER_ABSENT,
-				"%s%s is %s", field_flag(member, "keeper") ? "the keeper " : "",
-				wording_member(member), wording_presence(member).text);
+	json_t *p =
+		problem_add(c->problems, is_cut_off ? PROBLEM_OFFLINE : PROBLEM_MEMBER_ABSENT,
+			    "%s%s is %s", field_flag(member, "keeper") ? "the full copy on " : "",
+			    wording_member(member), wording_presence(member).text);
 
 	problem_group(p, "%s is not connected", wording_member(member));
 	if (absence_has_lapsed(member))
@@ -188,7 +189,7 @@ static void report_absent(struct check *c, const json_t *member)
 		problem_explain(p, "%s %s: %s.", i ? field_text(p, "detail") : "Last errors:",
 				field_text(failure, "address"), field_text(failure, "error"));
 	}
-	problem_fix(p, "If such a device is switched on, run there", "peerfs doctor");
+	problem_fix(p, "If such a computer is switched on, run there", "peerfs doctor");
 	problem_fix(p, "If it has a new address", "peerfs peers add HOST");
 }
 
@@ -237,10 +238,10 @@ void check_folder_keepers(struct check *c)
 		field_set_flag(json_object_get(c->folder, "safety"), "needs_keeper", true);
 	check_folder_diagnose(c, TOPIC_KEEPERS);
 	if (field_is(c->folder, "role", "helper"))
-		check_skip(c, "a helper cannot see which files the keepers have");
+		check_skip(c, "a helper cannot see which files the full copies have");
 	else if (copies)
 		check_ok(c, "%s everything",
-			 format_count(copies, "other device keeps", "other devices keep").text);
+			 format_count(copies, "other computer keeps", "other computers keep").text);
 	else if (!json_array_size(c->problems) && !field_number(c->folder, "files"))
 		check_ok(c, "there are no files to keep yet");
 }
@@ -248,7 +249,7 @@ void check_folder_keepers(struct check *c)
 void check_folder_sync(struct check *c)
 {
 	if (!inputs_is_open(c->folder)) {
-		check_skip(c, "members, clocks and keepers are checked when the daemon has the "
+		check_skip(c, "members, clocks and full copies are checked when the daemon has the "
 			      "folder open");
 		return;
 	}
@@ -257,5 +258,5 @@ void check_folder_sync(struct check *c)
 	if (field_flag(c->folder, "disk_full"))
 		check_skip(c, "changes may wait until the disk has free space");
 	else
-		check_ok(c, "nothing on this device blocks changes");
+		check_ok(c, "nothing on this computer blocks changes");
 }

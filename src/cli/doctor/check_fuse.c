@@ -129,8 +129,8 @@ void check_fuse_system(struct check *c)
 
 	if (mounts_nothing(c->inputs)) {
 		check_skip(c, mount_is_possible()
-				      ? "FUSE is not needed, because this device mounts no folder"
-				      : "FUSE is not needed: this device mounts no folder, and "
+				      ? "FUSE is not needed, because this computer mounts no folder"
+				      : "FUSE is not needed: this computer mounts no folder, and "
 					"could not mount one");
 		return;
 	}
@@ -139,7 +139,7 @@ void check_fuse_system(struct check *c)
 		json_t *p = problem_add_advice(c->problems, PROBLEM_FUSE, &advice);
 
 		if (!json_array_size(c->inputs->folders))
-			problem_explain(p, "A device that only stores a folder needs no FUSE. %s",
+			problem_explain(p, "A computer that only stores a folder needs no FUSE. %s",
 					field_text(p, "detail"));
 		return;
 	}

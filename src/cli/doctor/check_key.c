@@ -35,12 +35,12 @@ static void report_mismatch(struct check *c, const json_t *folder, const struct 
 	const char *key = c->inputs->paths.key, *name = field_text(folder, "name");
 	char id[2 * sizeof(owner->b) + 1];
 	json_t *p = problem_add(c->problems, PROBLEM_STORE_KEY,
-				has_key ? "the device key %s does not open \"%s\""
-					: "the device key %s is missing, and \"%s\" needs it",
+				has_key ? "the computer's key %s does not open \"%s\""
+					: "the computer's key %s is missing, and \"%s\" needs it",
 				key, name);
 
 	ids_hex(BYTES_OF(owner->b), id);
-	problem_explain(p, "The store opens only with the key of device %.8s. %s", id,
+	problem_explain(p, "The store opens only with the key of computer %.8s. %s", id,
 			has_key ? "Folders that were created or joined since the key changed need "
 				  "the present key, which the fix keeps as device.key.~N~."
 				: "The next start of the daemon would create another key.");

@@ -139,7 +139,7 @@ static void check_discovery(struct check *c)
 	json_t *p = problem_add(c->problems, PROBLEM_DISCOVERY, "cannot use UDP port %u: %s",
 				CONF_PORT, error);
 
-	problem_explain(p, "Devices on the local network may not be found automatically.");
+	problem_explain(p, "Computers on the local network may not be found automatically.");
 	problem_fix(p, "To see which program has the port, run as root", "ss -ulpn sport = :%u",
 		    CONF_PORT);
 	problem_fix(p, "When the port is free, run", "peerfs daemon restart");

@@ -175,10 +175,10 @@ static void run_all(struct report *r)
 	size_t i;
 
 	if (r->is_brief)
-		print_heading("This device and ",
+		print_heading("This computer and ",
 			      format_count(json_array_size(r->folders), "folder", "folders").text);
 	else
-		print_heading("", "This device");
+		print_heading("", "This computer");
 	run_checks(r, device_checks, NULL);
 	json_array_foreach(r->folders, i, folder)
 	{

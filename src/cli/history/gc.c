@@ -180,11 +180,11 @@ static void warn_of_undelivered(const json_t *result, const char *action)
 
 	if (files)
 		output_warn("gc %s the last readable version of %s in \"%s\". The current version "
-			    "is neither here nor on a connected keeper.",
+			    "is neither here nor on a connected computer with a full copy.",
 			    action, format_count(files, "file", "files").text,
 			    field_text(result, "name"));
 	if (versions)
-		output_warn("gc %s %s in \"%s\" whose replacement may have reached no keeper.",
+		output_warn("gc %s %s in \"%s\" whose replacement may have reached no full copy.",
 			    action,
 			    format_count(versions, "deleted or replaced version",
 					 "deleted or replaced versions")
@@ -204,12 +204,11 @@ static enum exits ask_before_erasing(const char *name, int64_t older_than_ms, bo
 	*ret_force = confirm("Erase anyway?");
 	if (*ret_force)
 		return EXIT_DONE;
-	return client_fail(
-		EXIT_LAST_COPY,
-		"nothing was erased in \"%s\". The replacements arrive when their devices are "
-		"connected, and a keeper has space for them. If a device is gone for good, "
-		"run: peerfs restore --unreadable %s",
-		name, output_quote(name));
+	return client_fail(EXIT_LAST_COPY,
+			   "nothing was erased in \"%s\". The replacements arrive when their "
+			   "computers are connected, and a full copy has space for them. If a "
+			   "computer is gone for good, run: peerfs restore --unreadable %s",
+			   name, output_quote(name));
 }
 
 /* History within its retention time is not asked for, so it is no failure that it stays. */

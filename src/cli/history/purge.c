@@ -54,7 +54,7 @@ static void show_progress(const json_t *result)
 
 	json_array_foreach(devices, i, device) done += field_flag(device, "done");
 	(void)snprintf(line, sizeof(line),
-		       "Purging: %zu of %zu devices done (continues after Ctrl-C)", done,
+		       "Purging: %zu of %zu computers done (continues after Ctrl-C)", done,
 		       json_array_size(devices));
 	if (terminal_is_smart(stderr))
 		terminal_show_line(line);
@@ -69,8 +69,8 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 		json_t *state;
 
 		if (clock_usec() >= announce_usec && !terminal_is_smart(stderr)) {
-			(void)fputs("waiting for the devices; the purge continues if you interrupt "
-				    "this\n",
+			(void)fputs("waiting for the computers; the purge continues if you "
+				    "interrupt this\n",
 				    stderr);
 			announce_usec = UINT64_MAX;
 		}
@@ -90,7 +90,7 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 		(void)json_object_update_new(result, state);
 		if (!json_object_get(result, "purge"))
 			return client_fail(EXIT_REFUSED, "the purge was cancelled, because this "
-							 "device is no longer an admin");
+							 "computer is no longer an admin");
 		if (!is_done(result) && clock_usec() >= moved_usec + OBSTACLE_USEC)
 			return EXIT_PARTLY;
 		if (!is_done(result) && clock_usec() >= deadline_usec)
@@ -148,8 +148,8 @@ static enum exits fail_revived(char *take_revived, const char *path)
 {
 	const enum exits x = client_fail(
 		EXIT_PARTLY,
-		"%s exists again, perhaps because another device had edited it. Current "
-		"contents are never purged. Delete it, then run: peerfs purge %s",
+		"%s exists again, perhaps because another computer had edited it. Current contents "
+		"are never purged. Delete it, then run: peerfs purge %s",
 		take_revived, output_quote(path));
 
 	free(take_revived);
@@ -171,7 +171,7 @@ static enum exits fail_left(const json_t *result, const char *path)
 {
 	return client_fail(
 		EXIT_PARTLY, "the purge may have missed older versions. %s, run: peerfs purge %s",
-		show_purge_has_older_history(result) ? "When the named devices have dropped them"
+		show_purge_has_older_history(result) ? "When the named computers have dropped them"
 						     : "They have been dropped. To overwrite them",
 		output_quote(path));
 }
@@ -179,7 +179,7 @@ static enum exits fail_left(const json_t *result, const char *path)
 static void print_result(const json_t *result, const char *path)
 {
 	const bool exists = field_flag(result, "exists");
-	const char *state = is_done(result) && !has_leftovers(result) ? "purged on all devices"
+	const char *state = is_done(result) && !has_leftovers(result) ? "purged on all computers"
 								      : "not purged everywhere yet";
 
 	if (field_flag(result, "remains"))
@@ -348,13 +348,13 @@ static enum exits fail_unknown(json_t *plan, const char *path)
 		problem_print_all(problems);
 	if (was_requested)
 		return client_fail(EXIT_PARTLY,
-				   "cannot check the purge of %s again, because this device has "
+				   "cannot check the purge of %s again, because this computer has "
 				   "dropped history since. Follow the advice about older versions "
 				   "only if that purge gave it too, or if the path was used again.",
 				   path);
 	return client_fail(
 		EXIT_PARTLY,
-		"cannot purge %s: this device has no history of it, but another member may have",
+		"cannot purge %s: this computer has no history of it, but another member may have",
 		path);
 }
 
@@ -362,13 +362,12 @@ static enum exits refuse_empty(json_t *plan, const char *path)
 {
 	if (show_purge_has_older_history(plan))
 		return fail_unknown(plan, path);
-	return client_fail(
-		EXIT_NO_SUCH, "cannot purge %s: %s", path,
-		field_flag(plan, "exists")
-			? "this device has no earlier version of it, and current contents "
-			  "are never purged."
-			: "no such file, now or in this device's history. To list what was "
-			  "removed from a directory, run: peerfs versions DIR");
+	return client_fail(EXIT_NO_SUCH, "cannot purge %s: %s", path,
+			   field_flag(plan, "exists")
+				   ? "this computer has no earlier version of it, and current "
+				     "contents are never purged."
+				   : "no such file, now or in this computer's history. To list "
+				     "what was removed from a directory, run: peerfs versions DIR");
 }
 
 static enum exits run_plan(const struct purge_options *options, json_t *plan, const char *path,
@@ -403,7 +402,7 @@ enum exits purge_allow(const char *folder)
 	if (output_is_json())
 		output_document(state);
 	else
-		output_say("this device no longer delays the purge in \"%s\"", folder);
+		output_say("this computer no longer delays the purge in \"%s\"", folder);
 	return EXIT_DONE;
 }
 

@@ -514,10 +514,9 @@ static void report_instant(const json_t *answer, bool outside)
 	if (start_ms && outside)
 		output_set("history_start_ms", json_integer(start_ms));
 	if (start_ms)
-		output_warn(
-			"files may be missing, because this device lacks the history before %s: it "
-			"has expired or was erased. Another member may have more.",
-			wording_time((uint64_t)start_ms).text);
+		output_warn("files may be missing, because this computer lacks the history before "
+			    "%s: it has expired or was erased. Another member may have more.",
+			    wording_time((uint64_t)start_ms).text);
 }
 
 static void report_passed_over(const json_t *fragment)
@@ -560,16 +559,16 @@ static enum exits report_unconfirmed(const char *path, const json_t *answer)
 	if (!count)
 		return EXIT_DONE;
 	if (count == field_number(answer, "unavailable"))
-		return client_fail(
-			EXIT_PARTLY,
-			"the contents of %s are not confirmed, because %s no longer has "
-			"them. If another device may have them, connect it. To see which "
-			"files cannot be read, run: peerfs status",
-			files.text, field_text(answer, "keeper"));
-	return client_fail(EXIT_PARTLY,
-			   "the contents of %s are not confirmed, because their keeper has not "
-			   "answered. To finish, connect %s, and run: peerfs wait --ready %s",
-			   files.text, field_text(answer, "keeper"), output_quote(path));
+		return client_fail(EXIT_PARTLY,
+				   "the contents of %s are not confirmed, because %s no longer has "
+				   "them. If another computer may have them, connect it. To see "
+				   "which files cannot be read, run: peerfs status",
+				   files.text, field_text(answer, "keeper"));
+	return client_fail(
+		EXIT_PARTLY,
+		"the contents of %s are not confirmed, because the computer that keeps them has "
+		"not answered. To finish, connect %s, and run: peerfs wait --ready %s",
+		files.text, field_text(answer, "keeper"), output_quote(path));
 }
 
 /* *time_ms gets the time of the restored state. */
@@ -764,11 +763,11 @@ static enum exits report_git_objects(const json_t *answer)
 	const char *example = output_quote(field_text(answer, "first_git_object"));
 
 	if (!field_text(answer, "git_command")[0])
-		return client_fail(
-			EXIT_PARTLY,
-			"cannot restore %s, such as %s: no complete state of the repository was "
-			"found on this device. Try on a keeper, or clone it again.",
-			count.text, example);
+		return client_fail(EXIT_PARTLY,
+				   "cannot restore %s, such as %s: no complete state of the "
+				   "repository was found on this computer. Try on a computer with "
+				   "a full copy, or clone it again.",
+				   count.text, example);
 	return client_fail(EXIT_PARTLY,
 			   "cannot restore %s, such as %s. Replace %s with its last complete "
 			   "state, which lacks the later commits. To get that state, run: %s",
@@ -783,11 +782,12 @@ static enum exits report_unchecked(const json_t *answer)
 		format_count(field_number(answer, "unchecked"), "file", "files");
 
 	if (field_flag(answer, "author_failed"))
-		return client_fail(EXIT_PARTLY,
-				   "%s may still be unreadable: a device seems connected, but does "
-				   "not supply its files. Run this again when it has disconnected.",
-				   count.text);
-	output_warn("did not check %s that a connected device wrote and should still have",
+		return client_fail(
+			EXIT_PARTLY,
+			"%s may still be unreadable: a computer seems connected, but does not "
+			"supply its files. Run this again when it has disconnected.",
+			count.text);
+	output_warn("did not check %s that a connected computer wrote and should still have",
 		    count.text);
 	return EXIT_DONE;
 }
@@ -801,19 +801,17 @@ static enum exits report_lost(const json_t *answer, uint64_t count)
 		problem_print_wrapped(0, json_string_value(deletions));
 	show_lost_print_fixes(answer, "  ");
 	if (field_flag(answer, "alone"))
-		return client_fail(
-			EXIT_PARTLY,
-			"cannot restore %s, such as %s: this device has no earlier version, "
-			"and no other member is left. If the device that wrote the file is "
-			"lost, remove the file.",
-			files.text, output_quote(field_text(answer, "first_failed")));
-	return client_fail(
-		EXIT_PARTLY,
-		"cannot restore %s, such as %s: no connected device has an earlier version "
-		"that this one knows of. A keeper may know more, so try there too. "
-		"If no keeper has a version, and the device that wrote the file is lost, "
-		"remove the file.",
-		files.text, output_quote(field_text(answer, "first_failed")));
+		return client_fail(EXIT_PARTLY,
+				   "cannot restore %s, such as %s: this computer has no earlier "
+				   "version, and no other member is left. If the computer that "
+				   "wrote the file is lost, remove the file.",
+				   files.text, output_quote(field_text(answer, "first_failed")));
+	return client_fail(EXIT_PARTLY,
+			   "cannot restore %s, such as %s: no connected computer has an earlier "
+			   "version that this one knows of. A computer with a full copy may know "
+			   "more, so try there too. If none has a version, and the computer that "
+			   "wrote the file is lost, remove the file.",
+			   files.text, output_quote(field_text(answer, "first_failed")));
 }
 
 enum exits undo_restore_unreadable(const char *path)
@@ -848,14 +846,14 @@ enum exits undo_restore_unreadable(const char *path)
 						 .text);
 	if (field_number(answer, "conflicts"))
 		output_say("%s, because a member may still have the contents. Such a file does not "
-			   "count as safe until that device returns, or you retire it and run this "
-			   "again. To list them, run: peerfs conflicts",
+			   "count as safe until that computer returns, or you retire it and run "
+			   "this again. To list them, run: peerfs conflicts",
 			   format_count(field_number(answer, "conflicts"),
 					"newer version stays as a conflict copy",
 					"newer versions stay as conflict copies")
 				   .text);
 	if (field_number(answer, "awaited"))
-		output_say("%s will come back if a device with the contents returns",
+		output_say("%s will come back if a computer with the contents returns",
 			   format_count(field_number(answer, "awaited"), "newer version",
 					"newer versions")
 				   .text);
@@ -866,14 +864,14 @@ enum exits undo_restore_unreadable(const char *path)
 	if (failed > git_objects)
 		x = report_lost(answer, failed - git_objects);
 	if (waiting)
-		x = client_fail(
-			EXIT_PARTLY,
-			"did not restore %s: the keeper %s may have a newer version, but is "
-			"not connected. Switch it on. If it is gone for good, run this on "
-			"an admin and try again: peerfs retire %s %s",
-			format_count(waiting, "unreadable file", "unreadable files").text,
-			field_text(answer, "keeper"), output_quote(field_text(answer, "keeper")),
-			output_quote(field_text(answer, "folder")));
+		x = client_fail(EXIT_PARTLY,
+				"did not restore %s: the full copy on %s may have a newer version, "
+				"but is not connected. Switch that computer on. If it is gone for "
+				"good, run this on an admin and try again: peerfs retire %s %s",
+				format_count(waiting, "unreadable file", "unreadable files").text,
+				field_text(answer, "keeper"),
+				output_quote(field_text(answer, "keeper")),
+				output_quote(field_text(answer, "folder")));
 	json_decref(answer);
 	return x;
 }

@@ -33,13 +33,12 @@ void person_name_mention_others(const char *word, const char *folder, const char
 	{
 		if (field_flag(computer, "former") || field_flag(computer, "is_named"))
 			continue;
-		output_warn(
-			"\"%s\" means a device, so %s's computer \"%s\" is unchanged. To include "
-			"it, run: peerfs %s id/%.16s%s%s%s%s",
-			word, field_text(found, "person"), field_text(computer, "name"), command,
-			field_text(computer, "device"), rest ? " " : "",
-			rest ? output_quote(rest) : "", folder ? " " : "",
-			folder ? output_quote(folder) : "");
+		output_warn("\"%s\" means a computer, so %s's computer \"%s\" is unchanged. To "
+			    "include it, run: peerfs %s id/%.16s%s%s%s%s",
+			    word, field_text(found, "person"), field_text(computer, "name"),
+			    command, field_text(computer, "device"), rest ? " " : "",
+			    rest ? output_quote(rest) : "", folder ? " " : "",
+			    folder ? output_quote(folder) : "");
 	}
 }
 

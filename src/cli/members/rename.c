@@ -27,8 +27,8 @@ static enum exits check_member(json_t *member, const char *name, enum exits code
 		return EXIT_DONE;
 	return client_fail(
 		code,
-		"cannot rename this device in \"%s\": it was renamed too often, or the "
-		"store or the member list is full. To keep the old name, run: peerfs rename %s",
+		"cannot rename this computer in \"%s\": it was renamed too often, or the store or "
+		"the member list is full. To keep the old name, run: peerfs rename %s",
 		folder, output_quote(shown));
 }
 
@@ -79,7 +79,7 @@ enum exits rename_device(const char *name)
 		return x;
 	output_set_text("name", name);
 	output_set("announced", json_boolean(running));
-	output_say("this device is now called \"%s\"%s", name,
+	output_say("this computer is now called \"%s\"%s", name,
 		   running ? "" : "; its members are told when the daemon starts");
 	return EXIT_DONE;
 }

@@ -91,8 +91,9 @@ bool setup_note_old_store(const char *name)
 	if (!folder)
 		return false;
 	if (aside_find_ignored(field_text(folder, "store"), &ignored))
-		output_say("the old device's ignored files stay in %s. Only its key can read them.",
-			   ignored.text);
+		output_say(
+			"the old computer's ignored files stay in %s. Only its key can read them.",
+			ignored.text);
 	return field_flag(folder, "keeps");
 }
 
@@ -158,7 +159,7 @@ static bool ask_to_keep(const struct full_copy *copy)
 		(void)snprintf(planned, sizeof(planned), " Other folders still need %s.",
 			       format_bytes(copy->planned_bytes).text);
 	return confirm_or(full_copy_is_proposed(copy),
-			  "Keep a full copy on this device? It needs %s, and %s are free.%s",
+			  "Keep a full copy on this computer? It needs %s, and %s are free.%s",
 			  format_bytes(copy->bytes).text, format_bytes(copy->free_bytes).text,
 			  planned);
 }
@@ -285,7 +286,7 @@ enum exits setup_apply_choice(const struct setup *s)
 			json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", command, "value", 1),
 			NULL))
 		return client_fail(EXIT_PARTLY,
-				   "this device does not keep a full copy. Run: peerfs %s %s%s",
+				   "this computer does not keep a full copy. Run: peerfs %s %s%s",
 				   command, s->folder, all);
 	return EXIT_DONE;
 }
@@ -302,29 +303,29 @@ void setup_report_choice(const struct setup *s)
 
 	output_set("full_copy", json_boolean(s->choice == SETUP_KEEP));
 	if (s->choice == SETUP_KEEP && strcmp(command, "pin") == 0)
-		output_say("this device downloads every file. A reader's copy does not make the "
+		output_say("this computer downloads every file. A reader's copy does not make the "
 			   "folder safe");
 	else if (dialog_is_open()) /* The overview has buttons for the commands below. */
-		output_say("this device %s", s->choice == SETUP_KEEP ? "keeps a full copy"
-								     : "stores files on demand");
+		output_say("this computer %s", s->choice == SETUP_KEEP ? "keeps a full copy"
+								       : "stores files on demand");
 	else if (s->choice == SETUP_KEEP && s->is_new && !s->is_offered)
-		output_say("this device keeps a full copy. For a second one, run: peerfs invite %s",
-			   s->folder);
+		output_say(
+			"this computer keeps a full copy. For a second one, run: peerfs invite %s",
+			s->folder);
 	else if (s->choice == SETUP_KEEP)
-		output_say("this device keeps a full copy. To see if the files are safe, run: "
+		output_say("this computer keeps a full copy. To see if the files are safe, run: "
 			   "peerfs status");
 	else if (s->choice == SETUP_ON_DEMAND)
-		output_say(
-			"this device stores files on demand. For a full copy, run: peerfs %s %s%s",
-			command, s->folder, all);
+		output_say("this computer stores files on demand. For a full copy, run: peerfs %s "
+			   "%s%s",
+			   command, s->folder, all);
 	else if (s->is_new)
-		output_warn("\"%s\" has no second copy until another device joins with --keep",
+		output_warn("\"%s\" has no second copy until another computer joins with --keep",
 			    s->folder);
 	else
-		output_warn(
-			"this device stores files on demand, so it is not a second copy. To make "
-			"it one, run: peerfs %s %s%s",
-			command, s->folder, all);
+		output_warn("this computer stores files on demand, so it is not a second copy. To "
+			    "make it one, run: peerfs %s %s%s",
+			    command, s->folder, all);
 }
 
 static bool starts_by_itself(struct autostart_state *ret)

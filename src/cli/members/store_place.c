@@ -143,8 +143,8 @@ static enum exits check_given(struct store_place *s, const char *dir, const char
 		return x;
 	if (has_store) /* I1 */
 		return client_fail(EXIT_FAILED,
-				   "this device already has a folder \"%s\", with its store in %s. "
-				   "To move that, run: peerfs store move %s %s",
+				   "this computer already has a folder \"%s\", with its store in "
+				   "%s. To move that, run: peerfs store move %s %s",
 				   s->folder, s->usual, s->folder, output_quote(s->path));
 	const char *obstacle = find_obstacle(s, dir);
 

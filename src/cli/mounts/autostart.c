@@ -117,8 +117,8 @@ static void explain_on(const struct paths *p, bool is_planned)
 	else if (!is_planned)
 		explain_start(lingering);
 	if (device_has_passphrase(p))
-		output_say(
-			"This device's key has a passphrase. After each boot, run: peerfs unlock");
+		output_say("This computer's key has a passphrase. After each boot, run: peerfs "
+			   "unlock");
 }
 
 void autostart_show(const struct paths *p)
@@ -240,7 +240,8 @@ static bool ask_about_lingering(const struct paths *p)
 
 	if (!autostart_serves_others(json_object_get(status, "folders")))
 		return false;
-	return confirm_or(true, "Other devices rely on this one. Run peerfs without a login too?");
+	return confirm_or(true,
+			  "Other computers rely on this one. Run peerfs without a login too?");
 }
 
 static void enable_lingering(const struct paths *p, enum autostart_start start)
@@ -292,9 +293,9 @@ enum exits autostart_enable_as(const struct paths *p, enum autostart_start start
 		return fail_without_manager(&unit);
 	if (is_taken(&unit))
 		return client_fail(EXIT_REFUSED,
-				   "cannot turn autostart on: %s already starts a device with "
+				   "cannot turn autostart on: %s already starts a computer with "
 				   "another PEERFS_HOME or configuration directory. First run for "
-				   "that device: peerfs autostart off",
+				   "that computer: peerfs autostart off",
 				   unit.file.text);
 	enum exits x = install_unit(p, &unit);
 
@@ -304,7 +305,7 @@ enum exits autostart_enable_as(const struct paths *p, enum autostart_start start
 		return client_fail(
 			EXIT_PARTLY,
 			"autostart is on, but " UNIT_NAME
-			" did not start this device's daemon. Run: journalctl --user -u peerfs");
+			" did not start this computer's daemon. Run: journalctl --user -u peerfs");
 	enable_lingering(p, start);
 	const bool is_planned = start != AUTOSTART_ASK; /* The plan has explained it. */
 

@@ -202,14 +202,14 @@ static enum exits mount_requested(struct job *job, const struct mount_request *r
 	if (x)
 		return x;
 	if (is_helper(folder))
-		x = client_fail(
-			EXIT_REFUSED,
-			"cannot mount \"%s\": this device is a helper, which cannot read the files",
-			r->name);
+		x = client_fail(EXIT_REFUSED,
+				"cannot mount \"%s\": this computer is a helper, which cannot read "
+				"the files",
+				r->name);
 	else if (r->adopt && strcmp(field_text(folder, "role"), role_text(ROLE_READER)) == 0)
 		x = client_fail(EXIT_REFUSED,
-				"cannot add files to \"%s\": this device is a reader. On an "
-				"admin's device, run: peerfs role DEVICE writer",
+				"cannot add files to \"%s\": this computer is a reader. On an "
+				"admin's computer, run: peerfs role DEVICE writer",
 				r->name);
 	if (!x)
 		x = choose_dir(job, folder, r);

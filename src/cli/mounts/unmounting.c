@@ -118,7 +118,7 @@ enum exits unmounting_by_user(const struct paths *p, const char *what, bool lazy
 		if (locate_folder(what, &folder))
 			return unmount_folder(p, &folder, lazy);
 		return client_fail(EXIT_NO_SUCH,
-				   "cannot unmount %s: it is not a folder of this device, or a "
+				   "cannot unmount %s: it is not a folder of this computer, or a "
 				   "path inside one. Run: peerfs status",
 				   what);
 	}

@@ -72,7 +72,7 @@ static void word_silent(json_t *problem)
 {
 	const json_t *keepers = json_object_get(problem, "keepers");
 	const bool is_one = json_array_size(keepers) == 1;
-	json_t *text = json_string(is_one ? "the keeper " : "the keepers ");
+	json_t *text = json_string(is_one ? "the full copy on " : "the full copies on ");
 
 	append_keepers(text, keepers, false);
 	wording_append(text,
@@ -93,10 +93,10 @@ static void append_confirmed(json_t *text, const json_t *problem)
 	if (!json_object_get(problem, "unkept_files"))
 		wording_append(text, "Files were");
 	else if (unkept)
-		wording_append(text, "Keepers had all except %s,",
+		wording_append(text, "The full copies had all except %s,",
 			       format_count(unkept, "file", "files").text);
 	else
-		wording_append(text, "Keepers had every file,");
+		wording_append(text, "The full copies had every file,");
 	wording_append(text, " last confirmed by ");
 	append_keepers(text, keepers, true);
 	wording_append(text, ". ");
@@ -109,7 +109,7 @@ static void word_offline(json_t *problem)
 	if (field_number(problem, "contact_ms"))
 		wording_append(text, "; last contact %s", minute_of(problem).text);
 	append_confirmed(detail, problem);
-	wording_append(detail, "Only the contents on this device%s can be read.",
+	wording_append(detail, "Only the contents on this computer%s can be read.",
 		       field_flag(problem, "has_bucket") ? " and in its bucket" : "");
 	field_set(problem, "text", text);
 	field_set(problem, "detail", detail);
@@ -191,7 +191,7 @@ void absence_add_offline(json_t *problems, const json_t *folder, const json_t *m
 
 json_t *absence_add_silent(json_t *problems, const json_t *folder, const json_t *keeper)
 {
-	json_t *p = problem_add(problems, PROBLEM_SILENT_KEEPER, "a keeper is silent");
+	json_t *p = problem_add(problems, PROBLEM_SILENT_KEEPER, "a full copy is unreachable");
 
 	field_set(p, "keepers", json_array());
 	add_keeper(p, keeper);
@@ -199,7 +199,7 @@ json_t *absence_add_silent(json_t *problems, const json_t *folder, const json_t 
 	if (field_flag(keeper, "too_old"))
 		field_set_flag(p, "too_old", true);
 	if (absence_is_total(folder)) /* The cause is probably that this device is away. */
-		problem_group(p, "no keeper is reachable");
+		problem_group(p, "no full copy is reachable");
 	else
 		problem_group(p, "%s is not reachable", field_text(keeper, "device"));
 	return p;

@@ -11,7 +11,7 @@
 #include "os/field.h"
 #include <unistd.h>
 
-#define NO_UPLOADS "New contents stay on this disk, and are not confirmed to other devices."
+#define NO_UPLOADS "New contents stay on this disk, and are not confirmed to other computers."
 #define EFFECT "Contents that are only in the bucket cannot be read. " NO_UPLOADS
 
 bool bucket_facts_find(const char *store, char ret[PATHS_MAX])
@@ -124,13 +124,13 @@ static void report_refusal(json_t *problems, const json_t *bucket, const char *f
 static void report_taken(json_t *problems, const json_t *bucket, const char *folder)
 {
 	json_t *p = add_failure(problems, PROBLEM_BUCKET_TAKEN, bucket,
-				"is no longer this device's", NO_UPLOADS);
+				"is no longer this computer's", NO_UPLOADS);
 
-	problem_fix(p, "To take it back, stop any other device that uses it, then run",
+	problem_fix(p, "To take it back, stop any other computer that uses it, then run",
 		    "peerfs bucket set %s %s --take-over", output_quote(folder),
 		    output_quote(field_text(bucket, "url")));
 	fix_offer(p,
-		  "If another device has replaced this one, delete the files, unsent changes and "
+		  "If another computer has replaced this one, delete the files, unsent changes and "
 		  "history here",
 		  FIX_LEAVE_BY_FORCE, folder);
 }
@@ -188,7 +188,7 @@ static void check_objects(json_t *problems, const json_t *bucket, const char *fo
 		problems, PROBLEM_BUCKET_DAMAGED, "%s missing or damaged",
 		format_count(damaged, "object in the bucket is", "objects in the bucket are").text);
 
-	problem_explain(p, "Repair is automatic once a device with a good copy connects.");
+	problem_explain(p, "Repair is automatic once a computer with a good copy connects.");
 	fix_offer(p, "To list the files", FIX_SCRUB, folder);
 }
 

@@ -89,7 +89,7 @@ void causes_mark(json_t *problems)
 
 void causes_refer_to_help(json_t *problem)
 {
-	fix_offer(problem, "If a device is gone for good, read", FIX_HELP_RETIRE);
+	fix_offer(problem, "If a computer is gone for good, read", FIX_HELP_RETIRE);
 }
 
 void causes_withhold_last_resorts(json_t *problems)

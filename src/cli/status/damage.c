@@ -20,7 +20,7 @@ void damage_diagnose(json_t *problems, const json_t *folder)
 			    output_quote(name));
 	} else if (field_flag(folder, "store_damaged")) {
 		p = problem_add(problems, PROBLEM_DAMAGED, "the store's journal is damaged");
-		problem_explain(p, "Files can still be read, but other devices may not get all "
+		problem_explain(p, "Files can still be read, but other computers may not get all "
 				   "changes from this one.");
 		problem_fix(p, "Check the disk, then run",
 			    "peerfs daemon stop && peerfs fsck %s --repair", output_quote(name));

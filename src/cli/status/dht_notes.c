@@ -11,7 +11,8 @@
 #define CANNOT_SEARCH "cannot find members away from home: "
 #define OTHER_WAYS "Use another network, or a VPN."
 #define MAP_PORT                                                                                   \
-	.label = "Or run on a keeper", .command = "peerfs config set device.port_mapping yes"
+	.label = "Or run on a computer with a full copy",                                          \
+	.command = "peerfs config set device.port_mapping yes"
 #define LOOK_AGAIN .label = "To see whether it has connected", .command = "peerfs peers"
 #define TURN_ON "peerfs config set device.dht yes"
 
@@ -28,7 +29,7 @@ static const struct cause {
 	{.id = "declined",
 	 .text = "the DHT was off there at the last contact",
 	 .detail = "Its user has declined, or its peerfs is older. After turning it on, the two "
-		   "devices must connect once in another way, such as at home.",
+		   "computers must connect once in another way, such as at home.",
 	 .label = "Run there",
 	 .command = TURN_ON},
 	{.id = "undecided",
@@ -37,14 +38,14 @@ static const struct cause {
 	 .label = "Run there",
 	 .command = TURN_ON},
 	{.id = "declined_here",
-	 .text = "it does not search for this device",
-	 .detail = "The DHT was turned off here at the last contact. The two devices must connect "
-		   "once in another way, such as at home.",
+	 .text = "it does not search for this computer",
+	 .detail = "The DHT was turned off here at the last contact. The two computers must "
+		   "connect once in another way, such as at home.",
 	 LOOK_AGAIN},
 	{.id = "no_answer",
 	 .text = "no answer in the DHT",
 	 .detail = "It may be switched off or asleep, its network may block UDP, or one of the two "
-		   "devices may have a wrong date.",
+		   "computers may have a wrong date.",
 	 .label = "If it is running, run there",
 	 .command = "peerfs doctor"},
 	{.id = "no_path",
@@ -58,7 +59,7 @@ static const struct cause {
 	 .is_online = true,
 	 MAP_PORT},
 	{.id = "wrong_clock",
-	 .text = "the clock of one of the two devices is wrong",
+	 .text = "the clock of one of the two computers is wrong",
 	 .is_online = true,
 	 .label = "Run on both",
 	 .command = "timedatectl set-ntp true"},
@@ -101,7 +102,7 @@ bool dht_notes_check_program(json_t *problems, const json_t *dht)
 bool dht_notes_check_device(json_t *problems, const json_t *dht)
 {
 	static const char *const rows[][3] = {
-		{"no_network", "this device has no IPv4 route to the internet",
+		{"no_network", "this computer has no IPv4 route to the internet",
 		 "Check its network. The DHT does not work over IPv6 alone."},
 		{"no_names", "the names of the first DHT nodes cannot be looked up",
 		 "If this network has a login page, open it in a browser. Otherwise check its name "
@@ -112,7 +113,7 @@ bool dht_notes_check_device(json_t *problems, const json_t *dht)
 
 	if (field_flag(dht, "wrong_clock")) {
 		problem_fix(problem_add(problems, PROBLEM_DHT_BLOCKED,
-					CANNOT_SEARCH "the clock of this device is wrong"),
+					CANNOT_SEARCH "the clock of this computer is wrong"),
 			    "Run", "timedatectl set-ntp true");
 		return true;
 	}
@@ -190,7 +191,7 @@ bool dht_notes_check_members(json_t *problems, const json_t *dht, const json_t *
 const char *dht_notes_describe(const json_t *member)
 {
 	if (field_is(member, "search", "this_device"))
-		return "this device cannot search the DHT. Run: peerfs doctor";
+		return "this computer cannot search the DHT. Run: peerfs doctor";
 	for (size_t k = 0; k < ARRAY_LEN(causes); k++)
 		if (field_is(member, "search", causes[k].id))
 			return causes[k].text;

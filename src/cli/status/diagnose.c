@@ -125,16 +125,15 @@ static void check_store(json_t *problems, const json_t *facts)
 	if (field_flag(facts, "disk_full") && !report_full_index(problems, facts)) {
 		p = problem_add(problems, PROBLEM_DISK_FULL,
 				"the disk that holds the folder's store is full");
-		problem_explain(
-			p, "Writes fail and changes from other devices may wait. The folder "
-			   "continues by itself when there is free space. A file can take twice "
-			   "its size while it is being written. Removed files keep their space "
-			   "until their history expires.");
+		problem_explain(p, "Writes fail and changes from other computers may wait. The "
+				   "folder continues by itself when there is free space. A file "
+				   "can take twice its size while it is being written. Removed "
+				   "files keep their space until their history expires.");
 		show_space_name_costliest(p, json_object_get(facts, "space"));
 		if (field_number(facts, "keepers")) /* Otherwise this frees nothing. */
 			no_space_offer_on_demand(p, facts);
 		if (can_evict(facts))
-			fix_offer(p, "To free contents that keepers have, run", FIX_EVICT);
+			fix_offer(p, "To free contents that are in a full copy, run", FIX_EVICT);
 		if (!no_space_name_quota(p, facts)) /* df does not show it. */
 			problem_fix(p, "Free other space on the disk shown by", "df -h %s",
 				    output_quote(field_text(facts, "store")));
@@ -158,14 +157,15 @@ static void check_store(json_t *problems, const json_t *facts)
 	if (field_flag(facts, "late_changes")) {
 		p = problem_add(
 			problems, PROBLEM_LATE_CHANGES,
-			"files that arrived late are read-only until this device has caught up");
-		fix_offer(p, "Connect a keeper or their author, and run", FIX_WAIT_PULLED_ALL);
+			"files that arrived late are read-only until this computer has caught up");
+		fix_offer(p, "Connect their author or a computer with a full copy, and run",
+			  FIX_WAIT_PULLED_ALL);
 		problem_fix(p, "If the author is gone for good", "peerfs retire DEVICE");
 		problem_mark_last_resort(p);
 	}
 	if (field_text(facts, "seal_error")[0]) {
 		p = problem_add(problems, PROBLEM_CANNOT_SEAL,
-				"changes to a file cannot be sent to other devices: %s",
+				"changes to a file cannot be sent to other computers: %s",
 				field_text(facts, "seal_error"));
 		problem_explain(p, "The daemon keeps trying. Its log names the file.");
 		refer_to_log(p, facts);
@@ -190,22 +190,22 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 
 	if (field_flag(facts, "joining")) {
 		p = problem_add(problems, PROBLEM_JOINING,
-				"the inviting device has not admitted this one yet");
-		problem_fix(p, "If that device is switched on, run there", "peerfs doctor");
+				"the inviting computer has not admitted this one yet");
+		problem_fix(p, "If that computer is switched on, run there", "peerfs doctor");
 		return;
 	}
 	if (field_flag(facts, "revoked"))
-		p = problem_add(problems, PROBLEM_REVOKED, "%s has revoked this device",
+		p = problem_add(problems, PROBLEM_REVOKED, "%s has revoked this computer",
 				remover[0] ? remover : "an admin");
 	else if (field_flag(facts, "retired") && remover[0])
 		p = problem_add(problems, PROBLEM_RETIRED,
-				"this device was retired from the folder by %s", remover);
+				"this computer was retired from the folder by %s", remover);
 	else if (field_flag(facts, "retired"))
 		p = problem_add(problems, PROBLEM_RETIRED,
-				"this device was retired from the folder");
+				"this computer was retired from the folder");
 	else if (field_is(facts, "role", "none"))
 		p = problem_add(problems, PROBLEM_NOT_MEMBER,
-				"this device is no longer a member of the folder");
+				"this computer is no longer a member of the folder");
 	else
 		return;
 	offer_owner_key(p, facts);
@@ -213,7 +213,7 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 		problem_explain(p,
 				"It %smay have the only copy of some files. They are encrypted, "
 				"and it has no key.",
-				field_flag(facts, "was_keeping_helper") ? "was a keeper, so it "
+				field_flag(facts, "was_keeping_helper") ? "kept a full copy, so it "
 									: "");
 		fix_offer(p, "To pass them on, ask an admin for a helper's invitation, then run",
 			  FIX_JOIN);
@@ -227,7 +227,7 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 		problem_explain(
 			p, "It no longer sends or receives changes. It may have the only copy of "
 			   "quarantined changes, which are neither in the folder nor in an export. "
-			   "An admin can accept them once this device is a member again.");
+			   "An admin can accept them once this computer is a member again.");
 		fix_offer(p, "Ask an admin for an invitation, then run", FIX_JOIN);
 		return;
 	}
@@ -237,10 +237,9 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 
 	problem_explain(
 		p,
-		"It no longer sends or receives changes%s. "
-		"Only the contents that are already on this device can be read. Changes "
-		"that it had not sent exist only here. It may also have the only copy of "
-		"files that the members list, but have never read.",
+		"It no longer sends or receives changes%s. Only the contents that are already on "
+		"this computer can be read. Changes that it had not sent exist only here. It may "
+		"also have the only copy of files that the members list, but have never read.",
 		may_write
 			? ". Files can still be saved here, but new work is not sent to any member"
 			: ", and the folder is read-only here");
@@ -250,7 +249,7 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 		    field_flag(facts, "retired") ? "To leave instead, first copy out the files"
 						 : "Copy out the files first",
 		    "peerfs daemon stop && peerfs export %s DIR", output_quote(folder));
-	fix_offer(p, "Then, to delete the files and their history from this device",
+	fix_offer(p, "Then, to delete the files and their history from this computer",
 		  FIX_LEAVE_BY_FORCE, folder);
 }
 
@@ -260,7 +259,7 @@ static void check_duplicate_key(json_t *problems, const json_t *duplicate, const
 	const char *first = json_string_value(json_array_get(addresses, 0));
 	const char *second = json_string_value(json_array_get(addresses, 1));
 	json_t *p = problem_add(problems, PROBLEM_DUPLICATE_KEY, "two machines use the key of %s",
-				field_flag(duplicate, "self") ? "this device"
+				field_flag(duplicate, "self") ? "this computer"
 							      : wording_member(duplicate));
 	const char *source = field_flag(duplicate, "self")
 				     ? "Another member reports this; check it before you act. "
@@ -291,24 +290,25 @@ static void check_keys(json_t *problems, const json_t *facts, const char *folder
 	}
 	if (field_flag(facts, "missing_key")) {
 		p = problem_add(problems, PROBLEM_MISSING_KEY,
-				"new changes are encrypted with a key that this device lacks");
-		problem_explain(p, "It receives the key when it connects to an admin's device.");
+				"new changes are encrypted with a key that this computer lacks");
+		problem_explain(p, "It receives the key when it connects to an admin's computer.");
 		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (field_flag(facts, "key_exposed") && !show_owner_has_replaced_key(facts)) {
 		p = problem_add(problems, PROBLEM_KEY_EXPOSED,
 				"a former member still has the folder's current key");
-		problem_explain(p, "The key is replaced when an admin's device learns of this.");
+		problem_explain(p, "The key is replaced when an admin's computer learns of this.");
 		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (field_flag(facts, "read_only") &&
 	    !field_flag(json_object_get(facts, "bucket"), "read_only") &&
 	    !field_flag(json_object_get(facts, "checkpoints"), "loading")) {
-		p = problem_add(problems, PROBLEM_READ_ONLY,
-				"this device cannot write at present, although its role allows it");
+		p = problem_add(
+			problems, PROBLEM_READ_ONLY,
+			"this computer cannot write at present, although its role allows it");
 		problem_explain(p, "It lacks the folder's key, or other members have not accepted "
 				   "its earlier changes.");
-		problem_fix(p, "On an admin's device, run", "peerfs status %s",
+		problem_fix(p, "On an admin's computer, run", "peerfs status %s",
 			    output_quote(folder));
 	}
 }
@@ -337,10 +337,10 @@ static const char *hold_text(const json_t *file)
 	if (field_is(file, "why", "writes"))
 		return "Its writes may be stored together with the purged contents.";
 	if (field_is(file, "why", "removed"))
-		return "Another device has removed or replaced it, but the program can still write "
-		       "to it. This device therefore cannot confirm the latest changes.";
-	return "Another device has changed it, but the program can still write to the old version. "
-	       "This device therefore cannot confirm the latest changes.";
+		return "Another computer has removed or replaced it, but the program can still "
+		       "write to it. This computer therefore cannot confirm the latest changes.";
+	return "Another computer has changed it, but the program can still write to the old "
+	       "version. This computer therefore cannot confirm the latest changes.";
 }
 
 static void check_open_files(json_t *problems, const json_t *facts)
@@ -355,7 +355,7 @@ static void check_open_files(json_t *problems, const json_t *facts)
 	{
 		const char *path = field_text(file, "path");
 		json_t *p = problem_add(
-			problems, kind, "%s until a program on this device closes %s",
+			problems, kind, "%s until a program on this computer closes %s",
 			kind == PROBLEM_OPEN_FILE ? "a purge or checkpoint waits"
 						  : "checkpoints and purges cannot finish",
 			path[0] ? output_quote(path) : "a deleted file");
@@ -380,15 +380,16 @@ static void check_hindrances(json_t *problems, const json_t *facts)
 	json_array_foreach(json_object_get(facts, "slowed"), i, process)
 	{
 		p = problem_add(problems, PROBLEM_SLOWED,
-				"%s (process %llu) is slowed down: it read %s from other devices",
+				"%s (process %llu) is slowed down: it read %s from other computers",
 				field_text(process, "name"),
 				(unsigned long long)field_number(process, "pid"),
 				format_count(field_number(process, "files"), "file", "files").text);
 		problem_fix(p, "See mass_read in", "man peerfs.conf");
 	}
 	if (field_flag(facts, "eviction_verifying"))
-		(void)problem_add(problems, PROBLEM_WAITING,
-				  "an eviction is waiting for a keeper to verify its copy");
+		(void)problem_add(
+			problems, PROBLEM_WAITING,
+			"an eviction is waiting for another computer to verify its full copy");
 	if (field_flag(facts, "freshness_unknown")) {
 		p = problem_add(problems, PROBLEM_ONLY_HELPERS,
 				"only helpers are connected, and they could withhold changes");
@@ -414,14 +415,14 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 		p = problem_add(problems, PROBLEM_IGNORE_FILE,
 				"an ignore file does not apply in full: %s",
 				field_text(facts, "ignore_error"));
-		fix_offer(p, "Correct the file, or connect a device that has it. Then check with",
+		fix_offer(p, "Correct the file, or connect a computer that has it. Then check with",
 			  FIX_STATUS, folder);
 	}
 	if (field_flag(json_object_get(facts, "bucket"), "read_only")) {
 		p = problem_add(
 			problems, PROBLEM_PAUSED,
 			"this is a read-only recovery from a bucket: it contacts no member");
-		fix_offer(p, "To delete its files and history from this device, run", FIX_LEAVE,
+		fix_offer(p, "To delete its files and history from this computer, run", FIX_LEAVE,
 			  folder);
 	} else if (field_flag(facts, "paused")) {
 		p = problem_add(problems, PROBLEM_PAUSED,
@@ -476,7 +477,7 @@ static void check_mount(json_t *problems, const json_t *folder)
 	if (!field_text(folder, "last_mount")[0] &&
 	    mount_state_is_unwanted(field_text(folder, "name"))) {
 		(void)problem_add(problems, PROBLEM_NO_MOUNT_POINT,
-				  "this device was set up without a mount point");
+				  "this computer was set up without a mount point");
 		return;
 	}
 	json_t *p = problem_add(problems, PROBLEM_NOT_MOUNTED,
@@ -549,12 +550,12 @@ static json_t *add_unavailable(json_t *problems, const json_t *answer, bool is_f
 
 	json_array_foreach(json_object_get(answer, "unavailable_files"), i, file)
 	{
-		char name[160] = "this device";
+		char name[160] = "this computer";
 
 		if (field_flag(file, "full") != is_full)
 			continue;
 		if (!field_flag(file, "self"))
-			(void)snprintf(name, sizeof(name), "keeper %s", field_text(file, "device"));
+			(void)snprintf(name, sizeof(name), "%s", field_text(file, "device"));
 		field_set_flag(devices, name, true);
 		field_set_flag(paths, field_text(file, "path"), true);
 	}
@@ -569,7 +570,7 @@ static json_t *add_unavailable(json_t *problems, const json_t *answer, bool is_f
 				   json_string_value(who), json_string_value(files),
 				   json_object_size(devices) > 1 ? "they are" : "it is");
 	return problem_add(problems, PROBLEM_UNAVAILABLE,
-			   "%s cannot fetch %s: no connected device supplies the contents",
+			   "%s cannot fetch %s: no connected computer supplies the contents",
 			   json_string_value(who), json_string_value(files));
 }
 
@@ -581,15 +582,15 @@ void diagnose_unavailable(json_t *problems, const json_t *answer)
 	json_t *p = add_unavailable(problems, answer, true);
 
 	if (p)
-		problem_fix(p, "To see its limits, run on that device", "peerfs status");
+		problem_fix(p, "To see its limits, run on that computer", "peerfs status");
 	p = add_unavailable(problems, answer, false);
 	if (p) {
-		problem_explain(p, "They are fetched when a device that has them is available.");
+		problem_explain(p, "They are fetched when a computer that has them is available.");
 		fix_offer(p, "To see who is connected", FIX_DEVICES);
 		safety_offer_restore(p, folder);
 	} else if (lacking) {
 		p = problem_add(problems, PROBLEM_UNAVAILABLE,
-				"%s be fetched: no connected device has the contents",
+				"%s be fetched: no connected computer has the contents",
 				format_count(lacking, "pinned or kept file cannot",
 					     "pinned or kept files cannot")
 					.text);
@@ -631,7 +632,8 @@ static void check_contents(json_t *problems, const json_t *folder)
 	if (damaged) {
 		p = problem_add(problems, PROBLEM_DAMAGED, "%s damaged",
 				format_count(damaged, "stored block is", "stored blocks are").text);
-		problem_explain(p, "Repair is automatic once a device with a good copy connects.");
+		problem_explain(p,
+				"Repair is automatic once a computer with a good copy connects.");
 		fix_offer(p, "To list the files", FIX_SCRUB, name);
 	}
 	diagnose_unavailable(problems, folder);
@@ -646,11 +648,11 @@ void diagnose_claims(json_t *problems, const json_t *claims)
 
 		if (!field_flag(c, "mine") || (!is_forced && !field_flag(c, "contested")))
 			continue;
-		json_t *p =
-			problem_add(problems, PROBLEM_CLAIM_BROKEN, "%s has %s %s",
-				    field_text(c, is_forced ? "forced_by" : "contested_by"),
-				    is_forced ? "released this device's claim on" : "also claimed",
-				    field_text(c, "path"));
+		json_t *p = problem_add(problems, PROBLEM_CLAIM_BROKEN, "%s has %s %s",
+					field_text(c, is_forced ? "forced_by" : "contested_by"),
+					is_forced ? "released this computer's claim on"
+						  : "also claimed",
+					field_text(c, "path"));
 
 		if (!field_flag(c, "command"))
 			fix_offer(p, "To give up the claim, run", FIX_RELEASE,
@@ -669,13 +671,13 @@ static void check_working_set(json_t *problems, const json_t *folder)
 	/* Such a file has changed, or has been evicted. */
 	if (unavailable) {
 		p = problem_add(problems, PROBLEM_UNAVAILABLE,
-				"no connected device has the current contents of %s",
+				"no connected computer has the current contents of %s",
 				format_count(unavailable, one, many).text);
 		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (no_space) {
 		p = problem_add(problems, PROBLEM_CACHE_FULL,
-				"the current contents of %s do not fit on this device",
+				"the current contents of %s do not fit on this computer",
 				format_count(no_space, one, many).text);
 		problem_explain(p, "They cannot be read offline. See cache_size and keep_free.");
 		fix_offer(p, "To see what takes the space", FIX_COUNT, field_text(folder, "name"));
@@ -688,7 +690,7 @@ static void check_delays(json_t *problems, const json_t *folder)
 	json_t *p;
 
 	if (reads)
-		(void)problem_add(problems, PROBLEM_WAITING, "%s waiting for other devices",
+		(void)problem_add(problems, PROBLEM_WAITING, "%s waiting for other computers",
 				  format_count(reads, "read is", "reads are").text);
 	if (field_number(folder, "bundles_waiting"))
 		(void)problem_add(problems, PROBLEM_WAITING,
@@ -791,26 +793,24 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 		return;
 	}
 	if (field_is(entry, "why", "mass change"))
-		problem_explain(p, "That device %s.", field_text(entry, "what"));
+		problem_explain(p, "That computer %s.", field_text(entry, "what"));
 	else if (field_is(entry, "why", "too many incarnations"))
-		problem_explain(p,
-				"That device crashed or was restored from a backup too often, or "
-				"it is faulty.");
+		problem_explain(p, "That computer crashed or was restored from a backup too often, "
+				   "or it is faulty.");
 	else if (field_flag(entry, "retired"))
-		problem_explain(
-			p,
-			"That device was retired before the admin had received them. If the folder "
-			"has had a checkpoint since, the device also saves them as new files and "
-			"conflict copies, which stay if you reject the changes. Accepting then "
-			"applies them twice. Some changes may "
-			"have no copy, so check the files first%s",
-			suggests_conflicts ? ". To list the copies, run: peerfs conflicts" : ".");
+		problem_explain(p,
+				"That computer was retired before the admin had received them. If "
+				"the folder has had a checkpoint since, the computer also saves "
+				"them as new files and conflict copies, which stay if you reject "
+				"the changes. Accepting then applies them twice. Some changes may "
+				"have no copy, so check the files first%s",
+				suggests_conflicts ? ". To list the copies, run: peerfs conflicts"
+						   : ".");
 	else
-		problem_explain(
-			p,
-			"That device made them without write access, or lost write access before "
-			"the admin had received them. They may be the only version of its work. "
-			"Any admin except their author can decide.");
+		problem_explain(p,
+				"That computer made them without write access, or lost write "
+				"access before the admin had received them. They may be the only "
+				"version of its work. Any admin except their author can decide.");
 	offer_decision(p, entry, word.text, folder);
 }
 
@@ -847,7 +847,7 @@ static void check_own_changes(json_t *problems, const json_t *folder)
 	json_array_foreach(json_object_get(folder, "set_aside_by"), i, entry)
 	{
 		json_t *p = problem_add(problems, PROBLEM_QUARANTINED_THERE,
-					"%s has quarantined changes from this device",
+					"%s has quarantined changes from this computer",
 					wording_member(entry));
 
 		problem_explain(
@@ -878,7 +878,7 @@ static void check_conduct(json_t *problems, const json_t *member, const json_t *
 					     "later ones"
 					   : "is banned for a while because it sent invalid data");
 
-	problem_explain(p, "Check that it runs the same version of peerfs as this device.");
+	problem_explain(p, "Check that it runs the same version of peerfs as this computer.");
 	fix_offer(p, "If it does, remove it, and give up what only it has", FIX_REVOKE,
 		  wording_member_word(member, members).text, field_text(member, "folder"));
 }
@@ -889,7 +889,7 @@ static void check_replaced(json_t *problems, const json_t *member, const json_t 
 	    !(field_flag(member, "keeper") || field_is(member, "role", "helper")))
 		return;
 	json_t *p = problem_add(problems, PROBLEM_REPLACED,
-				"another device answers at %s, the address of %s",
+				"another computer answers at %s, the address of %s",
 				field_text(member, "replaced_at"), wording_member(member));
 
 	problem_explain(p, "If it was reinstalled, the contents that it stored are gone.");
@@ -924,8 +924,8 @@ static void check_eviction(json_t *problems, const json_t *folder, const json_t 
 		if (!field_flag(member, "keeper") || wording_is_reachable(member))
 			continue;
 		json_t *p = problem_add(problems, PROBLEM_CACHE_FULL,
-					"the cache is full, and files that rely on the keeper %s "
-					"are not evicted while it cannot be reached",
+					"the cache is full, and files that rely on the full copy "
+					"on %s are not evicted while it cannot be reached",
 					wording_member(member));
 
 		fix_offer(p, "Switch it on. If it has a new address", FIX_ADD_ADDRESS);

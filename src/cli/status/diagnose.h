@@ -36,12 +36,12 @@ void diagnose_unavailable(json_t *problems, const json_t *answer);
 void diagnose_claims(json_t *problems, const json_t *claims);
 
 /* The state of a file whose eviction is deferred, as words that follow "is" or "are". */
-#define DIAGNOSE_DEFERRED "waiting to be evicted until a keeper has verified its copy"
+#define DIAGNOSE_DEFERRED "waiting to be evicted until another computer has verified its full copy"
 
 /* The explanation for an entry of "set_aside" with "saved". */
 #define DIAGNOSE_SAVED_EDITS                                                                       \
-	"That device already saved its edits as files and conflict copies when it returned. "      \
-	"Rejecting is normally right: it keeps those, but not the device's deletions, renames, "   \
+	"That computer already saved its edits as files and conflict copies when it returned. "    \
+	"Rejecting is normally right: it keeps those, but not the computer's deletions, renames, " \
 	"hard links or attribute changes. Accepting applies the edits a second time, which can "   \
 	"put old versions in place of newer work."
 

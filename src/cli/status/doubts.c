@@ -118,7 +118,7 @@ static void advise_removal(json_t *p, const struct doubt *d)
 		advise_new_folder(p, d);
 		return;
 	}
-	problem_explain(p, "It still gets all changes, and no other device is an admin.");
+	problem_explain(p, "It still gets all changes, and no other computer is an admin.");
 	problem_fix(p, "If you have the folder's recovery paper, become an admin",
 		    "peerfs recovery --restore --at %s",
 		    output_quote(wording_local_address(d->facts)));
@@ -147,8 +147,8 @@ static void add_team_folder(json_t *problems, const struct doubt *d)
 			    "created like this one",
 			    d->name, d->by);
 
-	problem_explain(p, "This device has not joined that folder. One of its admins revokes the "
-			   "device there when it connects, so turn one on.");
+	problem_explain(p, "This computer has not joined that folder. One of its admins revokes "
+			   "the computer there when it connects, so turn one on.");
 	fix_offer(p, "If that folder is no longer used", FIX_DISMISS, d->id, d->folder);
 }
 
@@ -205,7 +205,7 @@ static void add_key_removed(json_t *problems, const struct doubt *d)
 				"%s has disabled the recovery key %s", d->by, d->name);
 
 	problem_explain(p, "Its words no longer recover the folder. If nobody meant to do that, "
-			   "revoke that device.");
+			   "revoke that computer.");
 	fix_offer(p, "To make a new key", FIX_RECOVERY, d->folder);
 	fix_offer(p, "To dismiss this warning", FIX_DISMISS, d->id, d->folder);
 }
@@ -239,12 +239,12 @@ static void check_refusal(json_t *problems, const json_t *folder)
 	if (!field_text(folder, "refused_by")[0])
 		return;
 	json_t *p = problem_add(problems, PROBLEM_REFUSED,
-				"%s refuses this device, because %s has removed it",
+				"%s refuses this computer, because %s has removed it",
 				field_text(folder, "refused_by"), field_text(folder, "removed_by"));
 
 	problem_explain(p, "That member has not heard that %s is no longer an admin, and obeys it.",
 			field_text(folder, "removed_by"));
-	problem_fix(p, "The holder of the recovery paper can revoke it on a new device",
+	problem_fix(p, "The holder of the recovery paper can revoke it on a new computer",
 		    "peerfs recovery --restore DIR --at HOST");
 }
 

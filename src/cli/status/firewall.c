@@ -43,7 +43,7 @@ void firewall_warn(void)
 		return;
 	/* Loopback comes last in the list, unless the daemon serves only this computer. */
 	if (strncmp(field_text(status, "addresses"), "127.", 4) != 0)
-		output_warn("the firewall %s is active on this device. If its ports are not open "
+		output_warn("the firewall %s is active on this computer. If its ports are not open "
 			    "yet, run as root: %s",
 			    firewall,
 			    firewall_command(firewall, (unsigned)field_number(status, "port")));
@@ -55,10 +55,9 @@ void firewall_warn_about_port(unsigned port)
 	const bool is_ufw = firewall && strcmp(firewall, "ufw") == 0;
 
 	if (firewall)
-		output_warn(
-			"the firewall %s is active on this device. If the port is not open yet, "
-			"run as root: %s%u/tcp%s",
-			firewall,
-			is_ufw ? "ufw allow " : "firewall-cmd --permanent --add-port=", port,
-			is_ufw ? "" : " && firewall-cmd --reload");
+		output_warn("the firewall %s is active on this computer. If the port is not open "
+			    "yet, run as root: %s%u/tcp%s",
+			    firewall,
+			    is_ufw ? "ufw allow " : "firewall-cmd --permanent --add-port=", port,
+			    is_ufw ? "" : " && firewall-cmd --reload");
 }

@@ -151,7 +151,7 @@ void no_space_offer_on_demand(json_t *problem, const json_t *folder)
 		return;
 	fix_offer(problem,
 		  others >= SAFE_KEEPERS
-			  ? "If other devices keep the files, fetch them on demand here"
+			  ? "If other computers keep the files, fetch them on demand here"
 			  : "If one full copy is enough, fetch the files on demand here",
 		  FIX_KEEP_NONE, field_text(folder, "name"));
 }
@@ -264,10 +264,11 @@ void no_space_check_disk(json_t *problems, const json_t *folder)
 
 static void note_outgrown(json_t *problems, const json_t *folder)
 {
-	json_t *p = problem_add(problems, PROBLEM_OUTGROWN,
-				"the folder no longer fits on this device; other keepers have it");
+	json_t *p = problem_add(
+		problems, PROBLEM_OUTGROWN,
+		"the folder no longer fits on this computer; other full copies have it");
 
-	problem_explain(p, "This device has stopped copying. " RELEASE_WARNING);
+	problem_explain(p, "This computer has stopped copying. " RELEASE_WARNING);
 	(void)no_space_name_quota(p, folder);
 	fix_offer(p, "To fetch its files on demand instead, run", FIX_KEEP_NONE,
 		  field_text(folder, "name"));
@@ -286,7 +287,7 @@ static void report_this_keeper(json_t *problems, const json_t *folder, const jso
 {
 	const char *name = field_text(folder, "name");
 	json_t *p = problem_add(problems, PROBLEM_NOT_COPYING,
-				"this keeper has stopped copying for lack of space");
+				"this computer has stopped copying for lack of space");
 	const struct sum single = single_copies(folder, NULL);
 	json_auto_t *cost = single.files ? describe_cost(p, folder, single) : NULL;
 
@@ -323,7 +324,7 @@ static json_t *add_other_keeper(json_t *problems, const json_t *folder, const js
 	const struct sum single = single_copies(folder, keeper);
 	const char *name = wording_member(keeper);
 	json_t *p = problem_add(problems, PROBLEM_KEEPER_FULL,
-				"the keeper %s is full, and has stopped copying", name);
+				"%s is full, and has stopped copying", name);
 	json_auto_t *cost = single.files ? describe_cost(p, folder, single) : NULL;
 
 	problem_explain(p, RELEASE_WARNING);
@@ -331,10 +332,9 @@ static json_t *add_other_keeper(json_t *problems, const json_t *folder, const js
 		problem_group(p, "%s", field_text(p, "text"));
 		return p;
 	}
-	field_set(p, "text",
-		  json_sprintf("the keeper %s is full, and the %s", name, json_string_value(cost)));
+	field_set(p, "text", json_sprintf("%s is full, and the %s", name, json_string_value(cost)));
 	field_set_flag(p, "at_least", !field_flag(json_object_get(folder, "safety"), "counted"));
-	problem_group(p, "without a second copy, because the keeper %s is full", name);
+	problem_group(p, "without a second copy, because %s is full", name);
 	return p;
 }
 
@@ -353,8 +353,8 @@ static void report_other_keeper(json_t *problems, const json_t *folder, const js
 	if (can_go) {
 		problem_make_note(p);
 		(void)snprintf(label, sizeof(label),
-			       "Other keepers have the files. To see how to fetch them on demand, "
-			       "run on %s",
+			       "Other full copies have the files. To see how to fetch them on "
+			       "demand, run on %s",
 			       wording_member(keeper));
 		problem_fix(p, label, "peerfs status");
 		return;

@@ -55,7 +55,7 @@ void reach_check_mapping(json_t *problems, const json_t *mapping)
 		{"refused", "the router refuses", by_hand},
 		{"second_nat", "the router is behind a second NAT", by_vpn},
 		{"no_address", "the router is offline, or behind a second NAT", by_vpn},
-		{"no_router", "this device has no default gateway", "Check its network."},
+		{"no_router", "this computer has no default gateway", "Check its network."},
 		{"not_listening", "the daemon does not listen there", "Check device.listen."}};
 
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
@@ -119,13 +119,13 @@ static json_t *add_local_note(json_t *problems, bool is_cut_off, bool is_home)
 static void advise_address(json_t *p, const struct best *best, const json_t *dht)
 {
 
-	problem_explain(p, "No keeper has a public%s, mapped or VPN address.%s",
+	problem_explain(p, "No computer with a full copy has a public%s, mapped or VPN address.%s",
 			best->scope == SCOPE_IPV6 ? " IPv4" : "",
 			best->scope == SCOPE_IPV6
 				? " Their IPv6 addresses work only from networks with "
 				  "IPv6, and if the router lets connections in."
 				: "");
-	fix_offer(p, "Use a VPN, or run on a keeper", FIX_MAP_PORT);
+	fix_offer(p, "Use a VPN, or run on a computer with a full copy", FIX_MAP_PORT);
 	if (field_is(dht, "state", "off"))
 		fix_offer(p, "Or let each computer find the others through BitTorrent", FIX_DHT_ON);
 }
@@ -135,7 +135,7 @@ static void report_remote(json_t *problems, const struct best *best, bool is_cut
 	json_t *p =
 		problem_add(problems, is_cut_off ? PROBLEM_OUT_OF_REACH : PROBLEM_REMOTE_ADDRESS,
 			    "%s %s the %s address %s",
-			    best->member ? wording_member(best->member) : "this device",
+			    best->member ? wording_member(best->member) : "this computer",
 			    is_cut_off ? "does not answer at" : "announces",
 			    best->scope == SCOPE_VPN ? "VPN" : "public", best->address);
 
@@ -147,8 +147,8 @@ static void report_remote(json_t *problems, const struct best *best, bool is_cut
 	problem_explain(p, "It may be switched off or behind a firewall, or %s.",
 			best->scope == SCOPE_VPN
 				? "the VPN may be down"
-				: "its address may have changed. Only a DNS name in "
-				  "its device.public_name lets absent devices follow");
+				: "its address may have changed. Only a DNS name in its "
+				  "device.public_name lets absent computers follow");
 	fix_offer(p, "If it has a new address", FIX_ADD_PORT);
 }
 
@@ -346,7 +346,7 @@ json_t *reach_sum_up(const json_t *folders)
 			json_string(
 				"Away from home, members are found through the BitTorrent DHT"));
 	if (!json_array_size(names))
-		return outside("yes", json_string("Away from home, a keeper can be reached"));
+		return outside("yes", json_string("Away from home, a full copy can be reached"));
 	json_t *text = reachable ? digest_prefix(cut_off) : json_string("");
 
 	wording_append(text, "%s on the home network only", reachable ? "syncs" : "Syncs");

@@ -27,28 +27,30 @@ static const struct {
 	const char *singular, *plural; /* what follows "is" and "are" */
 	const char *detail;
 } classes[] = {
-	{"no_holder", PROBLEM_NO_HOLDER, "not on this device, and its author has left",
-	 "not on this device, and their authors have left",
+	{"no_holder", PROBLEM_NO_HOLDER, "not on this computer, and its author has left",
+	 "not on this computer, and their authors have left",
 	 "No member is known to have the contents, unless it has read or pinned them."},
 	{"this_device_only", PROBLEM_THIS_DEVICE_ONLY, "only on this computer",
 	 "only on this computer",
-	 "No other copy is known. Devices do not report what they have read or pinned."},
-	{"also_elsewhere", PROBLEM_NO_KEEPER, "also on other devices, but no keeper has it",
-	 "also on other devices, but no keeper has them",
-	 "A large file is assumed to be on the device that wrote it."},
+	 "No other copy is known. Computers do not report what they have read or pinned."},
+	{"also_elsewhere", PROBLEM_NO_KEEPER, "also on other computers, but no full copy has it",
+	 "also on other computers, but no full copy has them",
+	 "A large file is assumed to be on the computer that wrote it."},
 	{"unknown", PROBLEM_NO_KEEPER,
-	 "on this device and no keeper has it; other copies are unknown",
-	 "on this device and no keeper has them; other copies are unknown", NULL},
-	{"unconfirmed", PROBLEM_NO_KEEPER, "on a keeper that has not confirmed it lately",
-	 "on keepers that have not confirmed them lately",
+	 "on this computer and no full copy has it; other copies are unknown",
+	 "on this computer and no full copy has them; other copies are unknown", NULL},
+	{"unconfirmed", PROBLEM_NO_KEEPER, "in a full copy that has not confirmed it lately",
+	 "in full copies that have not confirmed them lately",
 	 "The contents are probably still there."},
-	{"renewing", PROBLEM_NO_KEEPER, "on a keeper that has yet to confirm it again",
-	 "on keepers that have yet to confirm them again",
-	 "That is necessary after a change of keepers, and happens at the next contact."},
-	{"not_here", PROBLEM_NO_KEEPER, "not on this device, and no keeper has confirmed it",
-	 "not on this device, and no keeper has confirmed them", NULL},
-	{"kept_here", PROBLEM_ONLY_KEEPER, "kept by this device and no other keeper",
-	 "kept by this device and no other keeper", "Other devices may evict their copies."},
+	{"renewing", PROBLEM_NO_KEEPER, "in a full copy that has yet to confirm it again",
+	 "in full copies that have yet to confirm them again",
+	 "That is necessary when full copies are added or given up, and happens at the next "
+	 "contact."},
+	{"not_here", PROBLEM_NO_KEEPER, "not on this computer, and no full copy has confirmed it",
+	 "not on this computer, and no full copy has confirmed them", NULL},
+	{"kept_here", PROBLEM_ONLY_KEEPER, "kept by this computer and in no other full copy",
+	 "kept by this computer and in no other full copy",
+	 "Other computers may evict their copies."},
 };
 
 static const char *class_text(size_t index, const json_t *sum)
@@ -74,7 +76,7 @@ static bool fits_here(const json_t *folder)
 
 static void offer_copy_here(json_t *problem, const json_t *folder)
 {
-	fix_offer(problem, "To have every file on this device, run",
+	fix_offer(problem, "To have every file on this computer, run",
 		  may_keep(folder) ? FIX_KEEP_ALL : FIX_PIN, field_text(folder, "name"));
 }
 
@@ -89,18 +91,18 @@ static void offer_new_device(json_t *problem, const json_t *folder)
 	if (offer)
 		problem_fix(problem, label, "peerfs join --offer %s", output_quote(name));
 	else if (field_number(folder, "members") < 2)
-		fix_offer(problem, "To add a second device", FIX_INVITE, name);
+		fix_offer(problem, "To add a second computer", FIX_INVITE, name);
 	else if (field_is(folder, "role", "admin"))
-		fix_offer(problem, "To add another device", FIX_INVITE, name);
+		fix_offer(problem, "To add another computer", FIX_INVITE, name);
 	else
-		fix_offer(problem, "To add another device, run on an admin", FIX_INVITE, name);
+		fix_offer(problem, "To add another computer, run on an admin", FIX_INVITE, name);
 }
 
 /* Advise one more keeper.  A device that is a keeper already is no candidate. */
 static void offer_other_keeper(json_t *problem, const json_t *folder, const json_t *members)
 {
 	const json_t *member, *candidate = NULL;
-	char label[160] = "On another device with enough space, run";
+	char label[160] = "On another computer with enough space, run";
 	size_t i, count = 0;
 
 	json_array_foreach(members, i, member)
@@ -112,7 +114,8 @@ static void offer_other_keeper(json_t *problem, const json_t *folder, const json
 		candidate = member;
 	}
 	if (!count && absence_any_lapsed(members)) {
-		fix_offer(problem, "A keeper must be reached. To see who is connected",
+		fix_offer(problem,
+			  "A computer with a full copy must be reached. To see who is connected",
 			  FIX_DEVICES);
 		return;
 	}
@@ -129,7 +132,7 @@ static void offer_other_keeper(json_t *problem, const json_t *folder, const json
 
 static void offer_all_directories(json_t *problem, const json_t *folder)
 {
-	problem_fix(problem, "If a keeper keeps only some directories, run there",
+	problem_fix(problem, "If a computer keeps only some directories, run there",
 		    "peerfs keep %s all", output_quote(field_text(folder, "name")));
 }
 
@@ -146,7 +149,7 @@ static void offer_keeper(json_t *problem, const json_t *folder, const json_t *me
 void safety_offer_restore(json_t *problem, const char *path)
 {
 	fix_offer(problem,
-		  "Only if their device is gone for good, replace all unreadable files by older "
+		  "Only if their computer is gone for good, replace all unreadable files by older "
 		  "versions",
 		  FIX_RESTORE_UNREADABLE, path);
 	problem_mark_last_resort(problem);
@@ -218,7 +221,7 @@ static void offer_fixes(json_t *problem, const json_t *folder, const json_t *mem
 	if (!field_flag(safety, "whole"))
 		fix_offer(problem, "To check every file", FIX_COUNT, name);
 	if (keepers)
-		fix_offer(problem, "To wait for a keeper", FIX_WAIT_COPY, name);
+		fix_offer(problem, "To wait for a full copy", FIX_WAIT_COPY, name);
 	if (!keepers)
 		offer_keeper(problem, folder, members);
 	else if (field_flag(safety, "needs_keeper"))
@@ -302,18 +305,18 @@ static json_t *check_rest(json_t *problems, const json_t *folder)
 	const uint64_t files = field_number(safety, "only_here_files");
 
 	if (files)
-		return problem_add(problems, PROBLEM_NO_KEEPER, "no other keeper has %s%s (%s)",
+		return problem_add(problems, PROBLEM_NO_KEEPER, "no other full copy has %s%s (%s)",
 				   field_flag(safety, "whole") ? "" : "at least ",
 				   format_count(files, "file", "files").text,
 				   format_bytes(field_number(safety, "only_here_bytes")).text);
 	if (!field_flag(safety, "whole"))
 		return problem_add(problems, PROBLEM_NO_KEEPER,
-				   "not all files are known to be on a keeper");
+				   "not all files are known to be in a full copy");
 	if (field_number(safety, "keepers"))
 		return problem_add(problems, PROBLEM_NO_KEEPER,
-				   "no keeper has confirmed the latest changes");
+				   "no full copy has confirmed the latest changes");
 	if (field_number(folder, "files") && !field_flag(folder, "keeps"))
-		return problem_add(problems, PROBLEM_NO_KEEPER, "the folder has no keeper");
+		return problem_add(problems, PROBLEM_NO_KEEPER, "the folder has no full copy");
 	return NULL;
 }
 
@@ -327,7 +330,7 @@ static void check_databases(json_t *problems, const json_t *folder)
 		if (field_is(database, "state", "published"))
 			continue;
 		json_t *p = problem_add(problems, PROBLEM_THIS_DEVICE_ONLY,
-					"the latest SQLite commits in %s are only on this device",
+					"the latest SQLite commits in %s are only on this computer",
 					field_text(database, "path"));
 
 		if (field_is(database, "state", "stuck"))
@@ -351,7 +354,7 @@ json_t *safety_describe_single(const json_t *folder)
 		return NULL;
 	return json_sprintf("%s%s are only on %s", field_flag(safety, "counted") ? "" : "at least ",
 			    format_bytes(bytes).text,
-			    json_array_size(list) > 1 ? "one keeper"
+			    json_array_size(list) > 1 ? "one computer"
 						      : wording_member(json_array_get(list, 0)));
 }
 
@@ -374,7 +377,7 @@ static void offer_second_keeper(json_t *problem, const json_t *folder, const jso
 		offer_other_keeper(problem, folder, members);
 		return;
 	}
-	fix_offer(problem, "To wait for the second keeper", FIX_WAIT_TWO_COPIES, name);
+	fix_offer(problem, "To wait for the second full copy", FIX_WAIT_TWO_COPIES, name);
 	offer_all_directories(problem, folder);
 }
 
@@ -404,7 +407,7 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 	}
 	if (p || !may_have_uncounted_single_copies(safety))
 		return;
-	p = problem_add(problems, PROBLEM_SINGLE_COPY, "some files may be on only one keeper");
+	p = problem_add(problems, PROBLEM_SINGLE_COPY, "some files may be in only one full copy");
 	fix_offer(p, "To check every file", FIX_COUNT, name);
 }
 
@@ -412,9 +415,9 @@ static void check_evicted_copies(json_t *problems, const json_t *folder, const j
 {
 	if (!field_flag(folder, "evicted_second_copy"))
 		return;
-	json_t *p =
-		problem_add(problems, PROBLEM_EVICTED_SECOND_COPY,
-			    "to make room, this device has evicted files that only one keeper has");
+	json_t *p = problem_add(
+		problems, PROBLEM_EVICTED_SECOND_COPY,
+		"to free space, this computer has evicted files that only one full copy has");
 
 	offer_second_keeper(p, folder, members);
 }
@@ -466,8 +469,8 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 		if (!field_is(member, "store_problem", states[i].state))
 			continue;
 		const bool has_stopped = states[i].kind == PROBLEM_KEEPER_STOPPED;
-		json_t *p = problem_add(problems, states[i].kind, "the keeper %s %s%s",
-					wording_member(member), states[i].text,
+		json_t *p = problem_add(problems, states[i].kind, "%s %s%s", wording_member(member),
+					states[i].text,
 					has_stopped ? ", so its copies do not count" : "");
 
 		problem_group(p, "%s", field_text(p, "text"));
@@ -484,9 +487,10 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 
 static void note_absent_keeper(json_t *problems, const json_t *keeper)
 {
-	json_t *p = problem_add(problems, PROBLEM_ABSENT_KEEPER,
-				"%s has been away for a week or more; other devices keep the files",
-				wording_member(keeper));
+	json_t *p =
+		problem_add(problems, PROBLEM_ABSENT_KEEPER,
+			    "%s has been away for a week or more; other computers keep the files",
+			    wording_member(keeper));
 
 	problem_group(p, "%s", field_text(p, "text"));
 	fix_offer(p, "To see when it was last connected", FIX_DEVICES);
@@ -509,8 +513,8 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 		p = absence_add_silent(problems, folder, member);
 	} else if (field_flag(member, "silent") && !has_lapsed) {
 		p = problem_add(problems, PROBLEM_SILENT_KEEPER,
-				"the keeper %s has lost its address to another device, so its "
-				"copies do not count",
+				"%s has lost its address to another computer, so its full copy "
+				"does not count",
 				wording_member(member));
 	} else if (heard_ms && !wording_is_reachable(member) &&
 		   clock_wall_ms() - (int64_t)heard_ms > 90 * DAY_MS) {
@@ -543,7 +547,7 @@ static void advise_key(json_t *problem, const char *label, const json_t *folder)
 
 static void check_admins(json_t *problems, const json_t *folder, const json_t *members)
 {
-	const char *admin = field_is(folder, "role", "admin") ? "this device" : NULL;
+	const char *admin = field_is(folder, "role", "admin") ? "this computer" : NULL;
 	const bool has_one_admin = field_number(json_object_get(folder, "safety"), "admins") == 1;
 	const bool lacks_paper =
 		admin && show_paper_is_needed(folder) && !field_flag(folder, "recovery_key");
@@ -639,7 +643,7 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 		p = problem_add(
 			problems, PROBLEM_FEW_KEEPERS,
 			"the folder should have %s, but only %s everything",
-			format_count(wanted, "keeper", "keepers").text,
+			format_count(wanted, "full copy", "full copies").text,
 			format_count(copies + field_flag(folder, "keeps"), "has", "have").text);
 		if (count_living_keepers(folder, members) + field_flag(folder, "keeps") < wanted)
 			offer_keeper(p, folder, members);
@@ -664,12 +668,12 @@ void safety_print(const json_t *answer, const char *indent)
 	const json_t *single = json_object_get(answer, "single_copy");
 
 	if (field_number(single, "files"))
-		output_say("%s%s only on one keeper", indent,
+		output_say("%s%s only in one full copy", indent,
 			   field_is(answer, "type", "file")
 				   ? "it is"
 				   : wording_files(single, "is", "are").text);
 	if (!unkept && field_number(total, "files"))
-		output_say("%s%s not on any other keeper", indent,
+		output_say("%s%s not in any other full copy", indent,
 			   wording_files(total, "is", "are").text);
 	for (size_t i = 0; i < ARRAY_LEN(classes); i++) {
 		const json_t *sum = json_object_get(unkept, classes[i].key);

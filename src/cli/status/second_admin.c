@@ -33,7 +33,7 @@ bool second_admin_offer_keeper(json_t *problem, const json_t *folder, const json
 			continue;
 		(void)snprintf(
 			label, sizeof(label),
-			"If %.64s is always on, let it admit people while this device is off",
+			"If %.64s is always on, let it admit people while this computer is off",
 			wording_member(member));
 		problem_fix(problem, label, "peerfs role %s admin %s",
 			    output_quote(wording_member_word(member, members).text),

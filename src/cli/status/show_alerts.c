@@ -97,7 +97,7 @@ static void add_event(json_t *problems, const json_t *alert, const json_t *event
 		field_is(folder, "role", "reader") ? "A writer or an admin" : "You",
 		needs_admin ? " Only the people who invited you can accept it." : "");
 	if (!needs_admin)
-		fix_offer(p, has_several ? "To keep all changes of that device" : "To keep it",
+		fix_offer(p, has_several ? "To keep all changes of that computer" : "To keep it",
 			  FIX_ACCEPT, word, name);
 	if (needs_time)
 		fix_offer(p, "To undo it", FIX_REJECT_AT, word, name, time.text);

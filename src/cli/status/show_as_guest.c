@@ -37,7 +37,7 @@ static void refer_to_inviter(json_t *p, const json_t *share, const char *details
 			format_count(waiting, "change of yours waits", "changes of yours wait")
 				.text,
 			wording_moment(field_number(share, "waiting_since_ms")).text);
-	wording_append(text, "%s The exchange runs on their computer %s.", details,
+	wording_append(text, "%s The share runs on their computer %s.", details,
 		       field_text(share, "computer"));
 	problem_explain(p, "%s", text ? json_string_value(text) : "");
 	json_auto_t *label =
@@ -58,7 +58,7 @@ static void report_stuck(json_t *problems, const json_t *share)
 			    "%s cannot be exchanged with " TEAM "%s%s",
 			    format_count(field_number(report, "stuck_count"), "path", "paths").text,
 			    has_names ? ": " : "", has_names ? json_string_value(paths) : ""),
-		share, "Both sides keep their files, and the exchange tries again.");
+		share, "Both sides keep their files, and the share tries again.");
 }
 
 static void check_held(json_t *problems, const json_t *share)
@@ -69,7 +69,7 @@ static void check_held(json_t *problems, const json_t *share)
 	if (!count)
 		return;
 	json_auto_t *paths = show_guests_name_paths(report, "held");
-	json_t *p = problem_add(problems, PROBLEM_GUEST_HELD, "%s held back from " TEAM ": %s",
+	json_t *p = problem_add(problems, PROBLEM_GUEST_HELD, "%s not shared with " TEAM ": %s",
 				format_count(count, "path is", "paths are").text,
 				paths ? json_string_value(paths) : "");
 
@@ -97,7 +97,7 @@ void show_as_guest_diagnose(json_t *problems, const json_t *folder)
 		return;
 	case CROSSING_PAUSED:
 		refer_to_inviter(problem_add(problems, PROBLEM_GUEST_PAUSED,
-					     "the exchange with " TEAM " is paused"),
+					     "the share with " TEAM " is paused"),
 				 share,
 				 field_is(show_crossing_state(share), "pause", "mass_change")
 					 ? "Many files were removed or rewritten here, which "
@@ -131,7 +131,7 @@ bool show_as_guest_explain_path(const json_t *answer)
 	complete(share, field_text(answer, "folder"));
 	output_say("  the folder is %s", field_text(share, "text"));
 	if (show_crossing_find_path(share, "held"))
-		output_say("  it is held back, so " TEAM " do not get it");
+		output_say("  it stays on this side, so " TEAM " do not get it");
 	else if (show_crossing_find_path(share, "stuck"))
 		output_say("  it cannot be exchanged with " TEAM ". Run: peerfs status");
 	else if (field_number(share, "waiting_inside"))

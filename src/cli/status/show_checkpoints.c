@@ -12,7 +12,7 @@
 
 static const char *device_of(const json_t *member)
 {
-	return field_flag(member, "self") ? "this device" : wording_member(member);
+	return field_flag(member, "self") ? "this computer" : wording_member(member);
 }
 
 static void add_loading(json_t *problems, const json_t *checkpoints, const char *folder)
@@ -21,17 +21,17 @@ static void add_loading(json_t *problems, const json_t *checkpoints, const char 
 	json_t *p =
 		field_is(checkpoints, "activity", "fetching") && total
 			? problem_add(problems, PROBLEM_LOADING,
-				      "this device is fetching the list of files: %s of %s",
+				      "this computer is fetching the list of files: %s of %s",
 				      format_bytes(field_number(checkpoints, "fetched_bytes")).text,
 				      format_bytes(total).text)
 			: problem_add(problems, PROBLEM_LOADING,
-				      "this device is loading the list of files");
+				      "this computer is loading the list of files");
 
 	problem_explain(p, "Until it has finished, files are missing or out of date here.");
 	if (field_is(checkpoints, "activity", "idle"))
 		fix_offer(p,
 			  "If this lasts, connect the other members, or retire those that will not "
-			  "return. If all are connected, retire this device and invite it again. "
+			  "return. If all are connected, retire this computer and invite it again. "
 			  "To list the members, run",
 			  FIX_DEVICES_OF, folder);
 	fix_offer(p, "To wait for that, run", FIX_WAIT_LOADED, folder);
@@ -44,7 +44,7 @@ static void add_mismatch(json_t *problems, const json_t *member, const char *fol
 				device_of(member));
 
 	problem_explain(p,
-			"One of the two devices is faulty or has a damaged store. The checkpoint "
+			"One of the two computers is faulty or has a damaged store. The checkpoint "
 			"is not used, so no changes are lost, but the log of changes grows.");
 	problem_fix(p, "Stop the daemon on each of the two, and run there", "peerfs fsck %s",
 		    output_quote(folder));
@@ -55,7 +55,7 @@ static void add_wait_for_members(json_t *problems, const char *folder)
 {
 	json_t *p = problem_add(problems, PROBLEM_WAITING,
 				"old versions are not freed until all members have confirmed the "
-				"changes in the checkpoint that this device loaded");
+				"changes in the checkpoint that this computer loaded");
 
 	problem_explain(p, "A member confirms them when it is connected, and has closed the files "
 			   "that it was writing when they arrived.");
@@ -86,8 +86,9 @@ static void add_wait_for_history(json_t *problems, const char *folder, const jso
 	json_t *p = problem_add(problems, PROBLEM_WAITING,
 				"the history is incomplete until a member that has it connects");
 
-	problem_explain(p, "This device keeps old contents meanwhile, because that history may "
-			   "need them.");
+	problem_explain(
+		p,
+		"This computer keeps old contents meanwhile, because that history may need them.");
 	fix_offer(p, "To see who is absent, run", FIX_DEVICES_OF, folder);
 	problem_fix(p, "If a member is gone for good, an admin can give up what only it has",
 		    "peerfs retire DEVICE %s", output_quote(folder));
@@ -111,12 +112,12 @@ static void add_aftermath(json_t *problems, const json_t *checkpoints, const cha
 		add_wait_for_members(problems, folder);
 	if (!field_flag(checkpoints, "saved_edits_blocked"))
 		return;
-	p = problem_add(problems, PROBLEM_SAVED_EDITS, "%s from before this device returned",
+	p = problem_add(problems, PROBLEM_SAVED_EDITS, "%s from before this computer returned",
 			format_count(field_number(checkpoints, "saved_edits"), "edit is left",
 				     "edits are left")
 				.text);
-	problem_explain(p, "They become conflict copies when this device may write.");
-	problem_fix(p, "On an admin's device, run", "peerfs role DEVICE writer %s",
+	problem_explain(p, "They become conflict copies when this computer may write.");
+	problem_fix(p, "On an admin's computer, run", "peerfs role DEVICE writer %s",
 		    output_quote(folder));
 }
 
@@ -228,7 +229,7 @@ static void print_obstacles(const json_t *checkpoints, const char *folder, bool 
 			"  no checkpoint is made during a mass change. To see it: peerfs status %s",
 			output_quote(folder));
 	else if (field_is(checkpoints, "activity", "delays_purge"))
-		output_say("  no checkpoint is made while this device delays a purge");
+		output_say("  no checkpoint is made while this computer delays a purge");
 	else if (!is_admin && field_number(checkpoints, "log_bytes"))
 		output_say("  only an admin makes the checkpoints that shorten the log of changes");
 	else if (!field_is(checkpoints, "activity", "idle"))
@@ -242,7 +243,7 @@ void show_checkpoints_collected(const json_t *result)
 	if (!checkpoints || field_flag(result, "dry_run"))
 		return;
 	if (field_flag(checkpoints, "made"))
-		output_say("  a checkpoint was made, from which new devices start");
+		output_say("  a checkpoint was made, from which new computers start");
 	if (field_flag(checkpoints, "log_truncated"))
 		output_say("  the log of changes was truncated");
 	if (wording_is_member(result))

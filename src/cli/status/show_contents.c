@@ -22,17 +22,17 @@
 static const char *holder_text(const json_t *holder)
 {
 	if (field_flag(holder, "stopped"))
-		return "keeper, but its store has failed, so it does not count";
+		return "full copy, but its store has failed, so it does not count";
 	if (field_flag(holder, "confirmed_earlier"))
-		return "keeper, confirmed this version but not lately, so it does not count";
+		return "full copy, confirmed this version but not lately, so it does not count";
 	if (field_flag(holder, "silent"))
-		return "keeper, but replaced or unreachable for a week, so it does not count";
+		return "full copy, but replaced or unreachable for a week, so it does not count";
 	if (field_is(holder, "as", "keeper"))
-		return "keeper";
+		return "full copy";
 	if (field_is(holder, "as", "keeper to be"))
-		return "keeper, but has not confirmed this version yet";
+		return "full copy, but has not confirmed this version yet";
 	if (field_is(holder, "as", "author"))
-		return "wrote it, and should have it unless a keeper does";
+		return "wrote it, and should have it unless a full copy does";
 	return "helper, may have it";
 }
 
@@ -47,10 +47,10 @@ static void print_holders(const json_t *answer)
 			   field_flag(holder, "connected") ? "connected" : "not connected");
 	}
 	safety_print(answer, "  ");
-	output_say("  copies on other keepers: %s (%s wanted)%s",
+	output_say("  other full copies: %s (%s wanted)%s",
 		   format_number(field_number(answer, "copies")).text,
 		   format_number(field_number(answer, "copies_wanted")).text,
-		   field_flag(answer, "kept_here") ? "; this device keeps it too" : "");
+		   field_flag(answer, "kept_here") ? "; this computer keeps it too" : "");
 }
 
 /* ---- what blocks it ---- */
@@ -64,32 +64,33 @@ static const struct {
 	enum { NOTHING, FOLDER, PATH } argument;
 } obstacles[] = {
 	{"offline", PROBLEM_OFFLINE, "no other member is connected", "", "peers", NOTHING},
-	{"offline holder", PROBLEM_UNAVAILABLE, "no device that is known to have it is connected",
+	{"offline holder", PROBLEM_UNAVAILABLE, "no computer that is known to have it is connected",
 	 "", "peers", NOTHING},
-	{"damaged", PROBLEM_DAMAGED, "it is damaged here, and no connected device has a good copy",
-	 "", "scrub", FOLDER},
+	{"damaged", PROBLEM_DAMAGED,
+	 "it is damaged here, and no connected computer has a good copy", "", "scrub", FOLDER},
 	{"unsealed", PROBLEM_WAITING, "it is being written; others receive it when it is closed",
 	 "", "wait", PATH},
 	{"database pending", PROBLEM_THIS_DEVICE_ONLY,
-	 "its latest SQLite commits are only on this device", "", "wait --pushed", PATH},
+	 "its latest SQLite commits are only on this computer", "", "wait --pushed", PATH},
 	{"database stuck", PROBLEM_THIS_DEVICE_ONLY,
-	 "its latest SQLite commits are only on this device until its program opens and closes it",
+	 "its latest SQLite commits are only on this computer until its program opens and closes "
+	 "it",
 	 "", "status", FOLDER},
 	{"database in use", PROBLEM_WAITING,
-	 "it has a SQLite journal here, so other devices' changes appear after it is closed", "",
+	 "it has a SQLite journal here, so other computers' changes appear after it is closed", "",
 	 "versions", PATH},
 	{"quota", PROBLEM_CACHE_FULL, "the store exceeds cache_size, so it may be evicted", "",
 	 "pin", PATH},
 	{"limit", PROBLEM_RATE_LIMIT, "downloads have a rate limit", "", "limit", FOLDER},
-	{"role", PROBLEM_ROLE, "this device cannot change it, because its role is ", "", "devices",
-	 NOTHING},
+	{"role", PROBLEM_ROLE, "this computer cannot change it, because its role is ", "",
+	 "devices", NOTHING},
 	{"brake", PROBLEM_QUARANTINE, "changes from ", " are quarantined and may be newer",
 	 "status", FOLDER},
 	{"quarantine", PROBLEM_QUARANTINE, "changes from ", " are quarantined and may be newer",
 	 "status", FOLDER},
 	{"faulty", PROBLEM_FAULTY_MEMBER, "nothing is accepted from ",
 	 " because it sent invalid data", "peers", NOTHING},
-	{"held there", PROBLEM_QUARANTINED_THERE, "", " has quarantined changes from this device",
+	{"held there", PROBLEM_QUARANTINED_THERE, "", " has quarantined changes from this computer",
 	 "status", FOLDER},
 };
 
@@ -186,7 +187,7 @@ static void add_claim(json_t *problems, const json_t *claim, const char *path)
 				is_lock ? "locked by a program on" : "claimed by",
 				field_text(claim, "name"),
 				wording_age(field_number(claim, "since_ms")).text,
-				is_mine ? "on other devices" : "here");
+				is_mine ? "on other computers" : "here");
 
 	if (is_lock)
 		problem_fix(p, "Close that program, or run", "peerfs release --force %s",
@@ -260,7 +261,7 @@ static bool refer_to_keeper(const json_t *answer)
 		if (!field_is(holder, "as", "keeper") || !field_flag(holder, "connected"))
 			continue;
 		output_say("  if that happens again, %s may be unable to read its disk or its "
-			   "bucket. On that device, run: peerfs status",
+			   "bucket. On that computer, run: peerfs status",
 			   field_text(holder, "name"));
 		return true;
 	}
@@ -300,13 +301,13 @@ static void print_ignored(const json_t *ignored, const char *path)
 		print_rule("ignored by", ignored, "");
 	else if (matches && field_flag(ignored, "exists"))
 		print_rule("shared despite", ignored,
-			   " (it is older than the rule, or from another device)");
+			   " (it is older than the rule, or from another computer)");
 	else if (matches)
 		print_rule("it would be ignored by", ignored, "");
 	else if (stays_here && field_flag(ignored, "rules_behind"))
 		output_say("  no known rule matches it");
 	else if (field_flag(ignored, "orphaned"))
-		output_say("  no rule matches it now. Another device may have removed its rule.");
+		output_say("  no rule matches it now. Another computer may have removed its rule.");
 	else if (stays_here)
 		output_say("  no rule matches it now. To share it, run: peerfs ignore apply %s",
 			   output_quote(path));
@@ -322,8 +323,8 @@ static void print_ignored(const json_t *ignored, const char *path)
 		output_say(
 			"  it hides a shared entry of the same name. Rename it to see that entry.");
 	if (field_flag(ignored, "rules_behind"))
-		output_say("  no connected device has the newest .peerfsignore, so new files "
-			   "stay on this device for now");
+		output_say("  no connected computer has the newest .peerfsignore, so new files "
+			   "stay on this computer for now");
 }
 
 /* ---- the commands ---- */
@@ -340,16 +341,16 @@ static void print_residency(const json_t *answer)
 	else if (!field_is(answer, "type", "file"))
 		(void)snprintf(files, sizeof(files), "%s, ", field_text(answer, "type"));
 	if (local >= size)
-		output_say("%s: local (%s%s, all on this device)", path, files,
+		output_say("%s: local (%s%s, all on this computer)", path, files,
 			   format_bytes(size).text);
 	else if (local == 0)
-		output_say("%s: remote (%s%s, none of it on this device)", path, files,
+		output_say("%s: remote (%s%s, none of it on this computer)", path, files,
 			   format_bytes(size).text);
 	else
-		output_say("%s: partial (%s%s, %s on this device)", path, files,
+		output_say("%s: partial (%s%s, %s on this computer)", path, files,
 			   format_bytes(size).text, format_bytes(local).text);
 	if (json_object_get(answer, "in_bucket"))
-		output_say("  %s%s in this device's bucket",
+		output_say("  %s%s in this computer's bucket",
 			   format_bytes(field_number(json_object_get(answer, "in_bucket"), "bytes"))
 				   .text,
 			   local ? " more is" : " is");
@@ -388,7 +389,7 @@ static void print_why(const json_t *answer)
 	const bool awaits_copy = show_ready_explain_path(answer);
 
 	if (field_text(answer, "older_version_command")[0])
-		output_say("  an older %s is on this device. To open it, run: %s",
+		output_say("  an older %s is on this computer. To open it, run: %s",
 			   field_is(answer, "type", "dir") ? "complete state" : "version",
 			   field_text(answer, "older_version_command"));
 	/* For a directory, the daemon does not look for the devices that have its files. */
@@ -421,7 +422,7 @@ static void print_fetching(const json_t *answer)
 		{"paused", "the folder is paused. Run: peerfs resume"},
 		{"offline", "no other member is connected. Run: peerfs peers"},
 		{"offline holder",
-		 "no device that is known to have it is connected. Run: peerfs peers"},
+		 "no computer that is known to have it is connected. Run: peerfs peers"},
 		{"no space", "there is not enough free space. Run: peerfs status"},
 	};
 	const json_t *absent = json_object_get(answer, "absent");
@@ -466,7 +467,7 @@ void show_nearby(const json_t *answer, const char *command, bool local)
 	}
 	if (!json_object_get(answer, "size")) {
 		output_say("%s: %s", field_text(answer, "path"),
-			   field_flag(ignored, "exists") ? "on this device only"
+			   field_flag(ignored, "exists") ? "on this computer only"
 							 : "does not exist");
 		print_ignored(ignored, field_text(answer, "path"));
 		(void)print_obstacles(answer);
@@ -482,13 +483,14 @@ void show_nearby(const json_t *answer, const char *command, bool local)
 	if (evicts || strcmp(command, "keep") == 0)
 		print_sum(answer, "held",
 			  show_is_renewing(answer)
-				  ? "not evicted until a keeper has confirmed its copy again"
-				  : "not evicted until enough keepers have a copy",
+				  ? "not evicted until another computer has confirmed its full "
+				    "copy again"
+				  : "not evicted until enough full copies have the contents",
 			  "holders", "");
 	if (!evicts)
 		return;
 	print_sum(answer, "pinned", "pinned", "unpin", "");
-	print_sum(answer, "kept", "kept by this device", "keep", " none");
+	print_sum(answer, "kept", "kept by this computer", "keep", " none");
 	print_sum(answer, "open", "open in a program", NULL, "");
 }
 
@@ -509,7 +511,7 @@ static void print_scrubbed(const json_t *folder)
 							 : "no damage found",
 		   found && !left ? ", repaired" : "");
 	if (left)
-		output_say("  %s be repaired until a device with a good copy connects",
+		output_say("  %s be repaired until a computer with a good copy connects",
 			   format_count(left, "block cannot", "blocks cannot").text);
 	if (left && field_number(folder, "damaged")) /* a helper cannot tell */
 		output_say("  %s affected", format_count(field_number(folder, "damaged"),

@@ -107,8 +107,8 @@ void show_crossing_report_delay(json_t *problems, const json_t *share, const cha
 		return;
 	}
 	problem_explain(p,
-			"The oldest was made %s. Unless a very large file is crossing, the "
-			"exchange on %s has stopped working.",
+			"The oldest was made %s. Unless a very large file is crossing, the share "
+			"on %s has stopped working.",
 			made.text, computer);
 	if (field_flag(share, "mine"))
 		fix_offer(p, "To restart it", FIX_RESTART);

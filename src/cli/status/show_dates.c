@@ -132,7 +132,7 @@ static json_t *describe_files_of(const json_t *member, const json_t *folder)
 				       wording_member(member));
 	}
 	if (field_number(unkept, "files"))
-		wording_append(text, "%s neither here nor on a keeper, and may be only on %s. ",
+		wording_append(text, "%s neither here nor in a full copy, and may be only on %s. ",
 			       wording_files(unkept, "is", "are").text, wording_member(member));
 	return text;
 }

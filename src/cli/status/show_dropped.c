@@ -63,6 +63,6 @@ enum exits show_dropped_since(const json_t *status)
 	if (!has_any)
 		return EXIT_DONE;
 	return client_fail(EXIT_PARTLY,
-			   "the last changes of these files are lost, because the store "
-			   "was replaced before another device had them. " ADVICE);
+			   "the last changes of these files are lost, because the store was "
+			   "replaced before another computer had them. " ADVICE);
 }

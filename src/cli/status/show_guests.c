@@ -99,7 +99,7 @@ json_t *show_guests_explain_pause(const json_t *share)
 		return json_sprintf("%s was revoked, but is still a member of the guest's folder.",
 				    json_object_get(share, "revoked_member")
 					    ? field_text(share, "revoked_member")
-					    : "A device");
+					    : "A computer");
 	if (field_is(exchange, "pause", "missing"))
 		return json_string("The directory was removed, or is in the trash.");
 	if (field_is(exchange, "pause", "unreadable"))
@@ -116,9 +116,8 @@ json_t *show_guests_explain_pause(const json_t *share)
 				    field_text(exchange, "author"),
 				    field_flag(share, "mine") ? "your" : "an admin's");
 	if (field_is(exchange, "pause", "cannot_save"))
-		return json_sprintf(
-			"The exchange cannot save its state. The disk of %s may be full.",
-			field_text(share, "computer"));
+		return json_sprintf("The share cannot save its state. The disk of %s may be full.",
+				    field_text(share, "computer"));
 	if (field_flag(share, "mine") && !field_flag(exchange, "running"))
 		return json_string("The process that exchanges the files is not running.");
 	return nullptr;
@@ -222,7 +221,7 @@ static void report_pause(json_t *problems, const json_t *share)
 {
 	json_auto_t *cause = show_guests_explain_pause(share);
 	json_t *p = problem_add(problems, PROBLEM_GUEST_PAUSED,
-				"the exchange of %s with the guest %s is paused",
+				"the share of %s with the guest %s is paused",
 				field_text(share, "place"), field_text(share, "guest"));
 
 	problem_explain(p, "%s%sNothing crosses, and nothing is deleted.",
@@ -240,7 +239,7 @@ static void report_stuck(json_t *problems, const json_t *share)
 		field_text(share, "place"), field_text(share, "guest"),
 		paths ? json_string_value(paths) : "");
 
-	problem_explain(p, "Both sides keep their files, and the exchange tries again.");
+	problem_explain(p, "Both sides keep their files, and the share tries again.");
 	problem_fix(p, "To see the cause", "peerfs why PATH");
 }
 
@@ -291,8 +290,8 @@ static void check_earlier(json_t *problems, const json_t *share)
 			    field_text(share, "guest"), format_count(count, "path", "paths").text,
 			    field_text(share, "place"));
 
-	problem_explain(p, "An entry that was once ignored or private stays held back, also under "
-			   "another name.");
+	problem_explain(p, "An entry that was once ignored or private stays on its side, also "
+			   "under another name.");
 	for (size_t i = 0; i < json_array_size(paths); i++) {
 		json_auto_t *path = json_sprintf("%s/%s", field_text(share, "place"),
 						 field_text(json_array_get(paths, i), "path"));
@@ -312,7 +311,7 @@ static void report_loss(json_t *problems, const json_t *share, bool may_end)
 				field_text(share, "computer"),
 				field_flag(share, "mine") &&
 						json_object_get(share, "exchange") == nullptr
-					? "has lost the state of the exchange"
+					? "has lost the state of the share"
 					: "can no longer write to the folder");
 
 	problem_explain(p,

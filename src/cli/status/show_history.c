@@ -45,16 +45,17 @@ const char *show_conflict_text(const json_t *conflict)
 {
 	/* The kind, its text, and the text if both sides name the same device. */
 	static const char *const texts[][3] = {
-		{"content", "edited twice, on different devices",
+		{"content", "edited twice, on different computers",
 		 "edited twice, for example during a conflict or after a restore from a backup"},
-		{"name", "two devices each put a file under the same name",
+		{"name", "two computers each put a file under the same name",
 		 "two files got the same name, for example by a move or a restore from a backup"},
-		{"kept", "removed on one device and edited on another, so it was kept",
+		{"kept", "removed on one computer and edited on another, so it was kept",
 		 "both removed and edited, so it was kept"},
-		{"renamed-twice", "renamed differently on two devices"},
+		{"renamed-twice", "renamed differently on two computers"},
 		{"move-skipped", "not moved, because the directory would contain itself"},
-		{"survivors", "removed on one device while another worked in it, so it was kept"},
-		{"renamed", "edited on one device while another gave its name to a different file"},
+		{"survivors", "removed on one computer while another worked in it, so it was kept"},
+		{"renamed",
+		 "edited on one computer while another gave its name to a different file"},
 	};
 	const char *device = field_text(conflict, "device");
 	const bool same_device = device[0] && !has_stored_side(conflict) &&
@@ -148,7 +149,8 @@ static void print_repository(const json_t *conflict, const char *mount)
 	for (size_t i = 0; !json_array_size(tips) && i < json_array_size(entries); i++)
 		output_say("    file  %s", quote_path(mount, json_array_get(entries, i), "path"));
 	if (field_flag(conflict, "needs_repair"))
-		output_say("    git fails or misses branches until a device that may write runs:");
+		output_say(
+			"    git fails or misses branches until a computer that may write runs:");
 	else
 		output_say("    To keep every tip as a branch, run:");
 	output_say("    peerfs resolve %s --keep both", quote_path(mount, conflict, "path"));
@@ -393,8 +395,8 @@ void show_resolved(const json_t *answer)
 	}
 	json_array_foreach(json_object_get(answer, "hidden"), listed, path)
 	{
-		output_say("%s: an ignored copy on this device hides the result. Rename or remove "
-			   "it to see the shared file.",
+		output_say("%s: an ignored copy on this computer hides the result. Rename or "
+			   "remove it to see the shared file.",
 			   output_quote(json_string_value(path)));
 	}
 	json_array_foreach(json_object_get(answer, "ended_rules"), listed, path)
@@ -432,7 +434,7 @@ static void print_version(const json_t *version)
 	output_say(
 		"%s  %s, %s%s%s, %s%s%s%s%s", wording_time(field_number(version, "time_ms")).text,
 		wording_author(version, "device", "stored_for").text, format_bytes(size).text,
-		field_number(version, "local") < size ? " (not on this device)" : "",
+		field_number(version, "local") < size ? " (not on this computer)" : "",
 		field_flag(version, "unfinished") ? ", unfinished" : "",
 		field_is(version, "state", "copy") ? "conflict copy" : field_text(version, "state"),
 		until_ms ? " " : "", until_ms ? wording_time(until_ms).text : "",
@@ -472,7 +474,7 @@ void show_versions(const json_t *answer)
 	if (field_flag(answer, "more"))
 		output_warn("the list is incomplete. Run the command on a subdirectory.");
 	if (field_flag(answer, "awaits_history"))
-		output_warn("the list may be incomplete, because this device has not fetched all "
+		output_warn("the list may be incomplete, because this computer has not fetched all "
 			    "of the history yet. To see what it waits for, run: peerfs status");
 	if (json_array_size(ended) || json_array_size(below) || json_array_size(versions) ||
 	    is_gone)

@@ -22,24 +22,24 @@ static const struct group {
 	const char *advice; /* the label of the fix, or the reason why there is none */
 	bool is_advised;
 } groups[GROUPS] = {
-	[SHARE] = {"share", NULL, "on this device only, although no rule ignores",
+	[SHARE] = {"share", NULL, "on this computer only, although no rule ignores",
 		   "Change the rules, or share with all members", true},
 	[UNSHARE] = {"unshare", NULL, "shared, although a rule ignores",
-		     "Change the rules, or delete from all other devices", true},
-	[ORPHANED] = {"share", "orphaned", "on this device only, although no rule ignores",
-		      "Another device may have removed the rule. Nothing is shared because of "
-		      "that. To keep such "
-		      "a file here, name it in .peerfsignore.local in the top directory."},
-	[LOCAL] = {"unshare", "local", "shared, although a rule for this device ignores",
-		   "Such a rule only keeps new files on this device, without a second copy."},
+		     "Change the rules, or delete from all other computers", true},
+	[ORPHANED] =
+		{"share", "orphaned", "on this computer only, although no rule ignores",
+		 "Another computer may have removed the rule. Nothing is shared because of that. "
+		 "To keep such a file here, name it in .peerfsignore.local in the top directory."},
+	[LOCAL] = {"unshare", "local", "shared, although a rule for this computer ignores",
+		   "Such a rule only keeps new files on this computer, without a second copy."},
 	[FOREIGN] = {"unshare", "foreign", "shared, although a rule ignores",
-		     "Another device wrote files there, and would lose them if this device stopped "
-		     "sharing them. "
-		     "Leave that to their author."},
+		     "Another computer wrote files there, and would lose them if this computer "
+		     "stopped sharing them. Leave that to their author."},
 	[TRACKED] = {"share", "tracked", "in a local build directory, although git tracks",
-		     "Other devices would commit a deletion. To share with them", true},
-	[BUILD] = {"unshare", "build", "shared, although this device has its own build output in",
-		   "A shared build has the same path. To delete that from all other devices", true},
+		     "Other computers would commit a deletion. To share with them", true},
+	[BUILD] = {"unshare", "build", "shared, although this computer has its own build output in",
+		   "A shared build has the same path. To delete that from all other computers",
+		   true},
 	[FORMER_BUILD] = {.action = "share",
 			  .flag = "former_build", /* See check_former_builds(). */
 			  .advice = "Otherwise, if no secret is in there, share with all members"},
@@ -221,7 +221,7 @@ static void check_backups(json_t *problems, const json_t *folder)
 
 	if (!count)
 		return;
-	json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s on this device: %s%s",
+	json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s on this computer: %s%s",
 				format_count(count, "backup of an ignored file stays",
 					     "backups of ignored files stay")
 					.text,
@@ -245,7 +245,7 @@ static void check_removed(json_t *problems, const json_t *folder)
 				field_text(removed, "path"));
 
 	problem_explain(p,
-			"Removed rule files keep %s on this device. To end its rules, create an "
+			"Removed rule files keep %s on this computer. To end its rules, create an "
 			"empty file of that name.",
 			format_count(count, "entry", "entries").text);
 	problem_make_note(p);
@@ -319,16 +319,17 @@ static void check_repository(json_t *problems, const json_t *folder, const json_
 	json_t *p = problem_add(problems, PROBLEM_SPLIT_REPOSITORY,
 				"the repository %s is partly ignored", repository);
 
-	problem_explain(p, "Other devices lack some of its files. Do not use it there until it is "
-			   "repaired.");
+	problem_explain(p, "Other computers lack some of its files. Do not use it there until it "
+			   "is repaired.");
 	if (g == &groups[LOCAL])
 		problem_explain(p, "%s Remove its rule from .peerfsignore.local.",
 				field_text(p, "detail"));
 	else if (g == &groups[FOREIGN])
-		problem_explain(p, "%s Remove its rule, because other devices have written to it.",
+		problem_explain(p,
+				"%s Remove its rule, because other computers have written to it.",
 				field_text(p, "detail"));
 	else if (g == &groups[UNSHARE])
-		offer_apply(p, "To delete it from all other devices", folder, repository);
+		offer_apply(p, "To delete it from all other computers", folder, repository);
 	else if (is_all_advised(json_object_get(folder, "ignore_mismatches")))
 		offer_apply(p, "Run", folder, repository);
 	else
@@ -354,8 +355,8 @@ static void check_nested(json_t *problems, const json_t *folder)
 				    (int)paths.len, (const char *)paths.at);
 
 		problem_explain(
-			p, "Earlier versions read only the one in the top directory. New "
-			   "files that match now stay on their device, without a second copy.");
+			p, "Earlier versions read only the one in the top directory. New files "
+			   "that match now stay on their computer, without a second copy.");
 	}
 }
 

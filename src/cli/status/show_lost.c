@@ -99,8 +99,8 @@ json_t *show_lost_describe(const json_t *safety, uint64_t count)
 		return NULL;
 	if (json_string_length(deletions)) /* I1 */
 		wording_append(text, " %s", json_string_value(deletions));
-	wording_append(text, " If the device that wrote a file turns up, copy the file from it, or "
-			     "invite that device again if it was retired.");
+	wording_append(text, " If the computer that wrote a file turns up, copy the file from it, "
+			     "or invite that computer again if it was retired.");
 	append_last_step(text, safety);
 	return text;
 }
@@ -165,7 +165,7 @@ void show_lost_print_stranded(const json_t *folder)
 		problem_print_wrapped(4, json_string_value(deletions));
 	show_lost_print_fixes(folder, "    ");
 	if (!field_is(folder, "former_role", "helper"))
-		output_say("    If you still have that device, copy the files from it.");
+		output_say("    If you still have that computer, copy the files from it.");
 	if (field_number(folder, "connected"))
 		output_say("    To ask the connected members: peerfs fetch %s",
 			   output_quote(field_text(folder, "name")));

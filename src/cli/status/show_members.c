@@ -37,10 +37,10 @@ static void print_device(const json_t *member)
 	output_say("  %.16s  %-7s %s%s%s%s%s%s", field_text(member, "device"),
 		   field_is(member, "role", "none") ? "former" : field_text(member, "role"),
 		   field_text(member, "name"),
-		   field_flag(member, "self") ? " (this device)" : remark,
+		   field_flag(member, "self") ? " (this computer)" : remark,
 		   field_flag(member, "distrusted") ? ", its copies do not count"
-		   : field_flag(member, "silent")   ? ", keeper (silent)"
-		   : field_flag(member, "keeper")   ? ", keeper"
+		   : field_flag(member, "silent")   ? ", full copy (unreachable)"
+		   : field_flag(member, "keeper")   ? ", full copy"
 						    : "",
 		   person[0] ? ", belongs to " : "", person, describe_date(member).text);
 }
@@ -71,7 +71,7 @@ static void print_exposure(const json_t *folder)
 	const bool was_helper = field_is(folder, "former_role", "helper");
 
 	if (stranded)
-		output_say("  It may have the only copy of %s neither here nor on a keeper.",
+		output_say("  It may have the only copy of %s neither here nor in a full copy.",
 			   format_count(stranded, "file that is", "files that are").text);
 	show_lost_print_stranded(folder);
 	if (field_flag(folder, "undecided"))
@@ -81,7 +81,8 @@ static void print_exposure(const json_t *folder)
 		output_say("  It is not connected, so it may have work that it has not sent. Copy "
 			   "that out before you erase it, or invite it again.");
 	if (field_flag(folder, "unchecked_keeper") && !was_helper)
-		output_say("  A keeper could not be checked. Erase nothing until it works again.");
+		output_say(
+			"  A full copy could not be checked. Erase nothing until it works again.");
 	if (field_flag(folder, "unchecked_ignored"))
 		output_say("  Any ignored files on it have no other copy. Save them before you "
 			   "erase it.");
@@ -105,10 +106,9 @@ static void print_ended_keeping(const json_t *folder)
 	const char *name = field_text(folder, "name");
 
 	if (field_flag(folder, "ended_keeping"))
-		output_say(
-			"  It is no longer a keeper. To get its full copy back, make it a writer, "
-			"and then run on it: peerfs keep %s all",
-			output_quote(name));
+		output_say("  It no longer keeps a full copy. To get that back, make it a writer, "
+			   "and then run on it: peerfs keep %s all",
+			   output_quote(name));
 	if (stranded)
 		output_say("  It may have the only copy of %s. Run on a writer: peerfs keep %s all",
 			   format_count(stranded, "file", "files").text, output_quote(name));

@@ -13,7 +13,7 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 {
 	const json_t *ours = json_object_get(folder, "owner_key");
 	json_t *p = problem_add(problems, PROBLEM_OTHER_OWNER_KEY,
-				"%s trusts the owner key %s, and this device trusts %s",
+				"%s trusts the owner key %s, and this computer trusts %s",
 				field_text(theirs, "trusted_by"), field_text(theirs, "name"),
 				ours ? field_text(ours, "name") : "none");
 	const bool is_replaced = field_flag(theirs, "replaced");
@@ -26,16 +26,16 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 	if (is_replaced) { /* Trusting the old key here would give the folder back to its words. */
 		problem_explain(p,
 				"%s has replaced that key. Its words can still read the folder, "
-				"until every device trusts the new one.",
+				"until every computer trusts the new one.",
 				field_text(ours, "by"));
 		problem_fix(p, label, "peerfs recovery --trust %s %s", id,
 			    output_quote(field_text(folder, "name")));
 		return;
 	}
 	problem_explain(p,
-			"%s has made that key. The two devices may list different members and show "
-			"different files. Whoever has an owner key controls the folder, so ask the "
-			"folder's owner which ID is right.",
+			"%s has made that key. The two computers may list different members and "
+			"show different files. Whoever has an owner key controls the folder, so "
+			"ask the folder's owner which ID is right.",
 			field_text(theirs, "by"));
 	if (paper_id[0])
 		fix_offer(p, label, FIX_TRUST_PAPER, paper_id);
@@ -72,7 +72,7 @@ static void check_doubt(json_t *problems, const json_t *folder)
 		field_text(key, "name"), field_flag(key, "retired") ? "removed" : "revoked");
 
 	problem_explain(p, "Anybody who has its words can still read all files and remove all "
-			   "members. No device can revoke that key.");
+			   "members. No computer can revoke that key.");
 	if (!field_is(folder, "role", "admin")) {
 		problem_fix(p, "To decide, run on an admin", "peerfs status %s",
 			    output_quote(name));
@@ -104,7 +104,7 @@ static void check_revocable_keys(json_t *problems, const json_t *folder)
 	if (show_paper_is_needed(folder))
 		show_paper_advise(p, folder);
 	else if (field_flag(folder, "owner_key_possible"))
-		fix_offer(p, "To make a key that no device can cancel, run", FIX_OWNER_KEY,
+		fix_offer(p, "To make a key that no computer can cancel, run", FIX_OWNER_KEY,
 			  field_text(folder, "name"));
 	else
 		problem_fix(p, "Once all members are upgraded, run on the longest-serving admin",
@@ -123,7 +123,7 @@ static void check_new_key(json_t *problems, const json_t *folder)
 				paper_of(folder) == PAPER_OWNS ? "your recovery paper " : "",
 				field_text(owner, "name"));
 
-	problem_explain(p, "No device can revoke it. Its ID is %.16s.", field_text(owner, "id"));
+	problem_explain(p, "No computer can revoke it. Its ID is %.16s.", field_text(owner, "id"));
 	if (paper_of(folder) == PAPER_OWNS) /* The user has made it on one of their computers. */
 		digest_make_quiet(p);
 }

@@ -106,7 +106,7 @@ static void append_roles(json_t *line, const json_t *computer)
 		is_keeper |= field_flag(member, "keeper");
 	}
 	if (is_keeper)
-		wording_append(line, ", keeper");
+		wording_append(line, ", full copy");
 }
 
 static bool has_ended_everywhere(const json_t *computer)
@@ -174,10 +174,10 @@ static void print_version(const json_t *member)
 	const unsigned version = (unsigned)field_number(member, "other_wire_version");
 
 	if (field_flag(member, "too_old"))
-		output_say("    it " FEATURES_TOO_OLD ". Upgrade peerfs on that device");
+		output_say("    it " FEATURES_TOO_OLD ". Upgrade peerfs on that computer");
 	if (version)
-		output_say("    it uses protocol version %u, and this device uses version %u. "
-			   "Upgrade peerfs on %s device",
+		output_say("    it uses protocol version %u, and this computer uses version %u. "
+			   "Upgrade peerfs on %s computer",
 			   version, WIRE_VERSION, version > WIRE_VERSION ? "this" : "that");
 }
 
@@ -219,7 +219,7 @@ static void print_faults(const json_t *computer)
 			output_say("    it has no space for some files of \"%s\"",
 				   field_text(member, "folder"));
 		if (field_number(member, "set_aside_bundles"))
-			output_say("    it has quarantined changes from this device. Run: peerfs "
+			output_say("    it has quarantined changes from this computer. Run: peerfs "
 				   "status %s",
 				   output_quote(field_text(member, "folder")));
 		print_conduct(member);
@@ -238,7 +238,7 @@ static void print_computer(const json_t *computer, const json_t *members)
 	append_name(line, member, members);
 	append_roles(line, computer);
 	if (field_flag(member, "self")) {
-		wording_append(line, ", this device");
+		wording_append(line, ", this computer");
 	} else {
 		if (has_ended_everywhere(computer))
 			wording_append(line, ", its access has ended");

@@ -282,7 +282,7 @@ static void add_kept_copies(json_t *problems, const json_t *folder)
 	if (!count)
 		return;
 	json_t *p = problem_add(
-		problems, PROBLEM_IGNORE_MISMATCH, "%s on this device: %s%s",
+		problems, PROBLEM_IGNORE_MISMATCH, "%s on this computer: %s%s",
 		format_count(count, "copy of an ignored file stays", "copies of ignored files stay")
 			.text,
 		field_text(copies, "path"), count > 1 ? ", ..." : "");
@@ -302,7 +302,7 @@ static void add_excepted(json_t *problems, const json_t *folder)
 		return;
 	json_t *p =
 		problem_add(problems, PROBLEM_IGNORE_MISMATCH,
-			    "%s on this device despite a shared ! line: %s%s",
+			    "%s on this computer despite a shared ! line: %s%s",
 			    format_count(count, "personal file stays", "personal files stay").text,
 			    field_text(excepted, "path"), count > 1 ? ", ..." : "");
 

@@ -141,14 +141,14 @@ static void add_older_member(json_t *problems, const json_t *plan, const json_t 
 				   "versions, for example because a member was not connected. The "
 				   "other members may have to run gc again afterwards.");
 	else
-		problem_explain(
-			p,
-			"This device's history begins at that time. Run the purge on an admin that "
-			"has the longer history instead, or drop the older versions of all files "
-			"on %s and run the purge here again.%s%s",
-			wording_member(member),
-			days ? " If it is named again, use --older-than 0." : "",
-			field_flag(member, "too_old") ? " First upgrade peerfs there." : "");
+		problem_explain(p,
+				"This computer's history begins at that time. Run the purge on an "
+				"admin that has the longer history instead, or drop the older "
+				"versions of all files on %s and run the purge here again.%s%s",
+				wording_member(member),
+				days ? " If it is named again, use --older-than 0." : "",
+				field_flag(member, "too_old") ? " First upgrade peerfs there."
+							      : "");
 	advise_retention(p, plan);
 	char age[24], command[64];
 
@@ -158,7 +158,7 @@ static void add_older_member(json_t *problems, const json_t *plan, const json_t 
 		fix_offer(p, "To drop them, run here", FIX_ERASE_HISTORY,
 			  field_text(plan, "folder"), age);
 	else
-		fix_offer_elsewhere(p, "To drop them, run on that device",
+		fix_offer_elsewhere(p, "To drop them, run on that computer",
 				    field_text(plan, "folder"), command);
 }
 
@@ -229,8 +229,8 @@ static void print_shared(const json_t *plan)
 	if (field_flag(plan, "shared_more"))
 		output_say("  and more");
 	if (field_flag(plan, "shared_unknown"))
-		output_say("Large files that are not on this device were not checked for the same "
-			   "contents.");
+		output_say("Large files that are not on this computer were not checked for the "
+			   "same contents.");
 }
 
 static void print_other_paths(const json_t *plan)
@@ -298,8 +298,8 @@ static void print_kept_names(const json_t *plan)
 	/* After this purge, no path leads to that directory. */
 	output_say("To erase a deleted directory's name, move the entry before you purge that "
 		   "directory.");
-	output_say("If it is already purged, move the entry, drop all history on every device, and "
-		   "purge again:");
+	output_say("If it is already purged, move the entry, drop all history on every computer, "
+		   "and purge again:");
 	output_say("  peerfs gc %s --older-than 0", output_quote(field_text(plan, "folder")));
 }
 
@@ -311,10 +311,10 @@ static void print_not_found(const json_t *plan)
 		   exists ? "An earlier version of " : "", bytes_at(plan, "path").text,
 		   field_text(plan, "folder"));
 	output_say("If it has expired or was dropped, the stores may still have remains of it.");
-	output_say("To be erased instead, on every device:");
+	output_say("To be erased instead, on every computer:");
 	output_say("  the remains of all expired and dropped history");
 	if (exists)
-		output_say("  any earlier versions at that path that only other devices have");
+		output_say("  any earlier versions at that path that only other computers have");
 	output_say("Current contents and the retained versions of other files stay.");
 	if (exists)
 		output_say("To purge the current contents, delete or replace the file first.");
@@ -359,7 +359,7 @@ void show_purge_plan(const json_t *plan)
 		show_purge_revived(plan);
 		return;
 	}
-	output_say("To be erased from the history of \"%s\" on every device:",
+	output_say("To be erased from the history of \"%s\" on every computer:",
 		   field_text(plan, "folder"));
 	for (size_t i = 0; i < MIN(json_array_size(files), (size_t)PRINTED_MAX); i++)
 		print_file(json_array_get(files, i));
@@ -411,11 +411,10 @@ static void add_absent(json_t *problems, const json_t *member, const char *folde
 		problem_add(problems, PROBLEM_PURGE, "a purge waits for %s, which is not connected",
 			    wording_member(member));
 
-	problem_explain(p,
-			"The purge continues when it next connects. If the members meet only "
-			"through a helper, each must connect several times. "
-			"If you retire it instead, the purge finishes without it, and nothing is "
-			"erased on that device.");
+	problem_explain(
+		p, "The purge continues when it next connects. If the members meet only through a "
+		   "helper, each must connect several times. If you retire it instead, the purge "
+		   "finishes without it, and nothing is erased on that computer.");
 	fix_offer(p, "If it is gone for good, an admin can give up what only it has", FIX_RETIRE,
 		  wording_member_word(member, NULL).text, folder);
 	problem_mark_last_resort(p);
@@ -430,20 +429,19 @@ static void add_blocker(json_t *problems, const json_t *member, const char *fold
 			problem_add(problems, PROBLEM_PURGE,
 				    "a purge waits for %s, which runs an older version of peerfs",
 				    wording_member(member)),
-			"Upgrade peerfs on that device, then run there", "peerfs daemon restart");
+			"Upgrade peerfs on that computer, then run there", "peerfs daemon restart");
 	else if (field_is(member, "why", "mismatch"))
 		fix_offer(problem_add(problems, PROBLEM_PURGE,
 				      "a purge waits for %s, which has rejected the checkpoint",
 				      wording_member(member)),
 			  "Run", FIX_STATUS, folder);
 	else if (field_flag(member, "delays_purge"))
-		fix_offer_elsewhere(
-			problem_add(problems, PROBLEM_PURGE,
-				    "a purge waits for %s, a keeper that delays large purges "
-				    "for seven days",
-				    wording_member(member)),
-			"To erase the history for good now, run on that device", folder,
-			"peerfs purge FOLDER --allow");
+		fix_offer_elsewhere(problem_add(problems, PROBLEM_PURGE,
+						"a purge waits for %s, which has a full copy and "
+						"delays large purges for seven days",
+						wording_member(member)),
+				    "To erase the history for good now, run on that computer",
+				    folder, "peerfs purge FOLDER --allow");
 	else if (is_absent)
 		add_absent(problems, member, folder);
 }
@@ -461,7 +459,7 @@ static void add_checkpoint_obstacles(json_t *problems, const json_t *checkpoints
 			    "Upgrade peerfs on an admin, then run there", "peerfs daemon restart");
 	if (field_is(checkpoints, "activity", "delays_purge"))
 		fix_offer(problem_add(problems, PROBLEM_PURGE,
-				      "a purge waits behind a large one that this device delays"),
+				      "a purge waits behind a large one that this computer delays"),
 			  "Run", FIX_STATUS, folder);
 	if (field_is(checkpoints, "activity", "awaits_decision"))
 		fix_offer(problem_add(problems, PROBLEM_PURGE,
@@ -475,15 +473,15 @@ static void add_delayed(json_t *problems, const json_t *delayed, const json_t *f
 	const struct phrase word =
 		wording_member_word(delayed, json_object_get(folder, "other_members"));
 	json_t *p = problem_add(problems, PROBLEM_PURGE_DELAYED,
-				"%s wants to purge the history of %s on every device",
+				"%s wants to purge the history of %s on every computer",
 				wording_member(delayed),
 				format_count(field_number(delayed, "files"), "file", "files").text);
 
 	problem_explain(p,
-			"This keeper delays the purge until %s. Until then, peerfs restore can "
+			"This computer delays the purge until %s. Until then, peerfs restore can "
 			"bring the files back.",
 			wording_time(field_number(delayed, "until_ms")).text);
-	fix_offer(p, "To cancel the purge and remove that device, an admin can run", FIX_REVOKE,
+	fix_offer(p, "To cancel the purge and remove that computer, an admin can run", FIX_REVOKE,
 		  word.text, name);
 	fix_offer(p, "To erase that history for good now, run", FIX_ALLOW_PURGE, name);
 }
@@ -492,7 +490,7 @@ static void add_leftover(json_t *problems, const char *object, const char *folde
 {
 	json_t *p = problem_add(
 		problems, PROBLEM_PURGE,
-		"a purge waits for an object in the bucket that this device cannot use");
+		"a purge waits for an object in the bucket that this computer cannot use");
 
 	problem_explain(
 		p, "The object is damaged, or has changes that cannot be accepted. It may hold "
@@ -531,10 +529,10 @@ static void add_duplicate(json_t *problems, const char *path)
 				"a purge waits for a duplicate of %s that no member can read",
 				output_quote(path));
 
-	problem_explain(p, "The same contents were saved twice, and the device with the duplicate "
-			   "has left the folder or lost it. Invite that device again, or copy the "
-			   "file and rename the copy over it. If no member can read the file "
-			   "either, you can remove it instead. The purge then continues.");
+	problem_explain(p, "The same contents were saved twice, and the computer with the "
+			   "duplicate has left the folder or lost it. Invite that computer again, "
+			   "or copy the file and rename the copy over it. If no member can read "
+			   "the file either, you can remove it instead. The purge then continues.");
 }
 
 static void add_lost(json_t *problems, const char *path)
@@ -543,23 +541,21 @@ static void add_lost(json_t *problems, const char *path)
 		problem_add(problems, PROBLEM_PURGE,
 			    "a purge waits for %s, which no member can read", output_quote(path));
 
-	problem_explain(p,
-			"The device that wrote it has left the folder or lost it, and it may "
-			"reuse contents of the purged files. To get the file back, invite that "
-			"device again. To give it up, remove or replace the file. The purge "
-			"then continues. If another device had saved the same contents, they are "
-			"not lost: after the removal, peerfs versions lists that version, and "
-			"peerfs restore --at brings it back.");
+	problem_explain(
+		p,
+		"The computer that wrote it has left the folder or lost it, and it may reuse "
+		"contents of the purged files. To get the file back, invite that computer again. "
+		"To give it up, remove or replace the file. The purge then continues. If another "
+		"computer had saved the same contents, they are not lost: after the removal, "
+		"peerfs versions lists that version, and peerfs restore --at brings it back.");
 }
 
 void show_purge_advise_on_edit(json_t *problem, const char *path, bool is_removed,
 			       const char *folder)
 {
-	problem_explain(
-		problem,
-		"Connect a device that has the file, or invite it again if it has left. Until "
-		"then, the edit is only on this device, and it can keep old versions from "
-		"being freed or purged.");
+	problem_explain(problem, "Connect a computer that has the file, or invite it again if it "
+				 "has left. Until then, the edit is only on this computer, and it "
+				 "can keep old versions from being freed or purged.");
 	fix_offer(problem,
 		  is_removed ? "To give up the edit, run"
 			     : "To give up the file, remove it and run",
@@ -620,8 +616,8 @@ static void add_own_obstacle(json_t *problems, const json_t *purge, const char *
 	} else if (field_is(purge, "step", "ignored")) {
 		explain_ignored(p, purge, folder);
 	} else if (field_is(purge, "step", "unread")) {
-		problem_explain(p, "This device lacks a part of the history or of a large file, so "
-				   "it cannot tell which contents are still in use. The purge "
+		problem_explain(p, "This computer lacks a part of the history or of a large file, "
+				   "so it cannot tell which contents are still in use. The purge "
 				   "continues when a member that has that part connects.");
 		fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 	}
@@ -631,12 +627,12 @@ static void add_unreported(json_t *problems, uint64_t count)
 {
 	json_t *p =
 		problem_add(problems, PROBLEM_PURGE,
-			    "this device cannot tell whether %s finished the last purge",
+			    "this computer cannot tell whether %s finished the last purge",
 			    format_count(count, "absent member has", "absent members have").text);
 
 	problem_explain(p, "That is normal after a recovery from a bucket, which does not record "
 			   "it. A member reports it when it connects.");
-	problem_fix(p, "To remove a lost device, run", "peerfs revoke DEVICE");
+	problem_fix(p, "To remove a lost computer, run", "peerfs revoke DEVICE");
 }
 
 bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char *folder)
@@ -693,14 +689,14 @@ void show_purge_add_slow_members(json_t *problems, const json_t *state)
 					field_is(member, "why", "no_acknowledgement")
 						? "latest changes"
 						: "checkpoint"),
-			    "If this lasts, run on that device", "peerfs status");
+			    "If this lasts, run on that computer", "peerfs status");
 	}
 }
 
 static void add_revived(json_t *problems, const json_t *file, const char *mount)
 {
 	json_t *p = problem_add(problems, PROBLEM_PURGE_REVIVED,
-				"%s is back after a purge, because another device had edited it",
+				"%s is back after a purge, because another computer had edited it",
 				bytes_at(file, "path").text);
 	char *path = absolute(mount, file);
 
@@ -730,7 +726,7 @@ void show_purge_diagnose(json_t *problems, const json_t *folder)
 		return;
 	show_purge_add_slow_members(problems, folder);
 	(void)problem_add(problems, PROBLEM_PURGE, "a purge is under way: %s",
-			  field_is(purge, "step", "done") ? "other devices have not finished"
+			  field_is(purge, "step", "done") ? "other computers have not finished"
 							  : step_text(purge));
 }
 
@@ -771,6 +767,6 @@ void show_purge_devices(const json_t *state)
 		output_say("  %s: %s", wording_member(member), progress_text(purge, member));
 	/* Members do not report the object versions that their buckets refuse to delete. */
 	if (i > 1 && field_flag(purge, "erased"))
-		output_say("If another device has a bucket, check there for old object versions: "
+		output_say("If another computer has a bucket, check there for old object versions: "
 			   "peerfs bucket status");
 }

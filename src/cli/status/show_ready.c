@@ -135,8 +135,9 @@ static json_t *with_obstacle(const char *work, enum readiness_obstacle obstacle,
 		[OBSTACLE_RECEIVER_FAILING] = {true, " cannot use its storage"},
 		[OBSTACLE_RECEIVER_METERED] = {true, " " MAY_BE_METERED},
 		[OBSTACLE_SAVE_STUCK] = {false, "a saved file lacks parts that are not here"},
-		[OBSTACLE_KEEPER_UNAVAILABLE] = {false, "no keeper can answer now"},
-		[OBSTACLE_KEEPERS_LACK] = {false, "no keeper has the contents"},
+		[OBSTACLE_KEEPER_UNAVAILABLE] = {false,
+						 "no computer with a full copy can answer now"},
+		[OBSTACLE_KEEPERS_LACK] = {false, "no full copy has the contents"},
 		[OBSTACLE_NO_SPACE] = {false, "the disk has too little free space"},
 		[OBSTACLE_NO_SOURCE] = {false, "no connected computer has them"},
 		[OBSTACLE_METERED] = {false, "the connection is metered"},
@@ -190,7 +191,7 @@ static json_t *describe(struct readiness r, const struct readiness_facts *f, con
 		return json_sprintf("Sending %s",
 				    f->out.files ? format_bytes(f->out.bytes).text : "changes");
 	case REASON_CONFIRMING:
-		return json_sprintf("Waiting for a keeper to confirm %s",
+		return json_sprintf("Waiting for a full copy to confirm %s",
 				    format_count(f->out.unconfirmed, "file", "files").text);
 	case REASON_FETCHING:
 		return json_sprintf("Fetching %s",
@@ -389,7 +390,7 @@ static void check_pinned(json_t *problems, const json_t *folder)
 	if (!list)
 		return;
 	json_t *p = problem_add(problems, PROBLEM_PINNED_MISSING,
-				"%s not on this device yet, and cannot be opened: %s",
+				"%s not on this computer yet, and cannot be opened: %s",
 				count == 1 ? "a pinned file is" : "pinned files are",
 				json_string_value(list));
 
@@ -446,7 +447,7 @@ bool show_ready_explain_path(const json_t *answer)
 			continue;
 		is_waiting = true;
 		if (field_flag(holder, "connected") && bytes > METERED_BYTES)
-			output_say("  if %s does not take it, that device " MAY_BE_METERED
+			output_say("  if %s does not take it, that computer " MAY_BE_METERED
 				   ". To check, run there: peerfs status",
 				   field_text(holder, "name"));
 	}

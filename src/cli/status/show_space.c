@@ -26,9 +26,8 @@ static void print_held(const json_t *space, const char *indent)
 		const char *key, *text;
 	} holds[] = {
 		{"undelivered", "is held until the files that replace it have arrived"},
-		{"last_deletions",
-		 "is held because an absent or removed device deleted or replaced "
-		 "it in its last days"},
+		{"last_deletions", "is held because an absent or removed computer deleted or "
+				   "replaced it in its last days"},
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(holds); i++) {
@@ -84,7 +83,7 @@ void show_space_parts(const json_t *space, const char *indent)
 	}
 	if (only_copy)
 		(void)snprintf(current, sizeof(current),
-			       "current files (%s cannot be evicted: too few keepers)",
+			       "current files (%s cannot be evicted: too few full copies)",
 			       format_bytes(only_copy).text);
 	print_part(indent, field_number(space, "current"), current);
 	for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
@@ -133,11 +132,11 @@ static void report_early_thinning(json_t *problems, const json_t *folder)
 
 	if (!thinned)
 		return;
-	json_t *p = problem_add(problems, PROBLEM_THINNED_EARLY,
-				"to make room for current files, this device has erased old "
-				"versions%s%s%s",
-				paths ? " of " : "", paths ? json_string_value(paths) : "",
-				paths && has_more ? " and other files" : "");
+	json_t *p = problem_add(
+		problems, PROBLEM_THINNED_EARLY,
+		"to free space for current files, this computer has erased old versions%s%s%s",
+		paths ? " of " : "", paths ? json_string_value(paths) : "",
+		paths && has_more ? " and other files" : "");
 
 	problem_explain(p, "They would have been erased within a week. It has spared the last ten "
 			   "versions of each file and the state at each midnight (UTC).");
@@ -157,7 +156,7 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 		problem_explain(p,
 				"It is connected, but has not confirmed the latest changes. It "
 				"may be paused, hold changes back, or have an old version open.");
-		problem_fix(p, "On that device, run", "peerfs status");
+		problem_fix(p, "On that computer, run", "peerfs status");
 		return;
 	}
 	const char *admin = field_text(member, "admin");
@@ -169,7 +168,8 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 		"It has not been heard from%s%s, and edits that it makes offline may "
 		"need those versions. They can be freed after it next connects.%s",
 		since_ms ? " since " : "", since_ms ? wording_time(since_ms).text : "",
-		admin[0] ? "" : " Connect it. No other device is an admin, so none can remove it.");
+		admin[0] ? ""
+			 : " Connect it. No other computer is an admin, so none can remove it.");
 	if (!admin[0])
 		return;
 	if (!field_flag(member, "admin_is_self"))
@@ -273,7 +273,7 @@ uint64_t show_space_erasable_bytes(struct show_space_history history)
 static void offer_restore_first(json_t *problem, const char *folder)
 {
 	fix_offer(problem,
-		  "The history has the last readable versions of some files. Only if the device "
+		  "The history has the last readable versions of some files. Only if the computer "
 		  "with their new versions is gone for good, restore them",
 		  FIX_RESTORE_UNREADABLE, folder);
 	problem_mark_last_resort(problem);
@@ -355,8 +355,9 @@ void show_space_explain_cache(json_t *problem, const json_t *space, uint64_t cac
 		show_space_offer_gc(problem, space, folder);
 		return;
 	}
-	problem_explain(problem, "Pinned and kept files, and files with too few keepers, cannot be "
-				 "evicted.");
+	problem_explain(
+		problem,
+		"Pinned and kept files, and files with too few full copies, cannot be evicted.");
 	fix_offer(problem, "To see what must stay", FIX_COUNT, folder);
 }
 
@@ -376,12 +377,11 @@ static void report_full_helper(json_t *problems, const json_t *folder, bool by_s
 				"this helper is full, and cannot store new contents");
 
 	if (field_flag(folder, "was_keeping_helper"))
-		problem_explain(p, "It is or was a keeper, so it frees only expired versions.");
+		problem_explain(p, "It has or had a full copy, so it frees only expired versions.");
 	else
-		problem_explain(
-			p, "It holds its contents until a keeper of the whole folder has them, and "
-			   "while any of their changes are quarantined. A writer or an admin can "
-			   "accept or reject those.");
+		problem_explain(p, "It holds its contents until a full copy of the whole folder "
+				   "has them, and while any of their changes are quarantined. A "
+				   "writer or an admin can accept or reject those.");
 	fix_offer(p,
 		  by_size ? "Raise total_cache_size if that is set, or run"
 			  : "Free some space, or run",
@@ -395,7 +395,7 @@ static void check_evicted_fetches(json_t *problems, const json_t *folder)
 	if (!field_flag(folder, "evicted_fetched"))
 		return;
 	json_t *p = problem_add(problems, PROBLEM_EVICTED_FETCHED,
-				"to make room, this device has evicted recently fetched files");
+				"to free space, this computer has evicted recently fetched files");
 
 	problem_explain(p, "They cannot be read offline. %s Pinned files are never evicted.",
 			field_number(folder, "cache_size")
@@ -428,13 +428,13 @@ static void check_streaming(json_t *problems, const json_t *folder)
 		return;
 	}
 	json_t *p = problem_add(problems, PROBLEM_STREAMING,
-				"files from other devices are read without being stored");
+				"files from other computers are read without being stored");
 
 	if (by_size && show_space_history_matters(space, field_number(folder, "cache_size"))) {
-		problem_explain(
-			p,
-			"%s of history leaves no room in cache_size. They cannot be read offline.",
-			format_bytes(field_number(space, "history")).text);
+		problem_explain(p,
+				"%s of history leaves no free space in cache_size. They cannot be "
+				"read offline.",
+				format_bytes(field_number(space, "history")).text);
 		show_space_offer_gc(p, space, name);
 		return;
 	}
@@ -477,8 +477,8 @@ static void report_hold(json_t *problems, const json_t *hold, const json_t *fold
 
 	if (example[0])
 		problem_explain(p,
-				"The old versions do not expire until a keeper has the new files, "
-				"such as %s.",
+				"The old versions do not expire until a full copy has the new "
+				"files, such as %s.",
 				example);
 	else
 		problem_explain(
@@ -498,11 +498,11 @@ static void report_last_deletions(json_t *problems, const json_t *space, const c
 	if (!bytes)
 		return;
 	json_t *p = problem_add(problems, PROBLEM_UNDELIVERED,
-				"%s of files that an absent or removed device deleted in its last "
-				"days have not expired",
+				"%s of files that an absent or removed computer deleted in its "
+				"last days have not expired",
 				format_bytes(bytes).text);
 
-	problem_explain(p, "Their replacements may have been lost with that device.");
+	problem_explain(p, "Their replacements may have been lost with that computer.");
 	offer_end_of_holds(p, "To erase them for good, run", space, folder);
 }
 
@@ -532,7 +532,7 @@ void show_space_usage(const json_t *answer)
 		return;
 	json_auto_t *problems = json_array();
 
-	output_say("  the store takes %s on this device:",
+	output_say("  the store takes %s on this computer:",
 		   format_bytes(field_number(space, "total")).text);
 	show_space_parts(space, "  ");
 	add_blockers(problems, json_object_get(space, "retained"), field_text(answer, "folder"),
@@ -551,7 +551,7 @@ static void print_retained(const json_t *retained, const char *folder)
 		 " --older-than 0"},
 		{"undelivered", "stays until the files that replace it have arrived",
 		 "To erase it with all other history", "gc", " --older-than 0 --force"},
-		{"last_deletions", "was deleted or replaced by an absent device in its last days",
+		{"last_deletions", "was deleted or replaced by an absent computer in its last days",
 		 "To erase it with all other history", "gc", " --older-than 0 --force"},
 		{"mass_changes", "can undo a mass change", "To decide about it", "status", ""},
 		{"held_changes", "stays in case held, quarantined or rejected changes are accepted",
@@ -582,9 +582,9 @@ static void print_unread(const json_t *retained, const char *folder)
 		return;
 	output_say("  not freed: %s %s", format_bytes(bytes).text,
 		   field_flag(retained, "awaits_history")
-			   ? "stays until this device has fetched the history, and all members "
+			   ? "stays until this computer has fetched the history, and all members "
 			     "have confirmed the changes in the checkpoint that it loaded"
-			   : "may belong to versions that no connected device can describe");
+			   : "may belong to versions that no connected computer can describe");
 	output_say("    To see who is connected: peerfs status %s", output_quote(folder));
 }
 
@@ -604,7 +604,7 @@ static void print_unreadable(const json_t *retained)
 	}
 	output_say("  not freed: %s may be part of %s, which no member can read",
 		   format_bytes(bytes).text, output_quote(path));
-	output_say("    To get the file back: invite the device that wrote it again");
+	output_say("    To get the file back: invite the computer that wrote it again");
 	output_say("    To return to an earlier version: peerfs restore --unreadable FOLDER");
 	output_say("    To give it up and free the space: remove or replace the file");
 }
@@ -641,7 +641,7 @@ static void print_former_member(const json_t *retained, const char *folder)
 	if (bytes)
 		output_say("  not freed: %s of old versions, whose removal was never confirmed",
 			   format_bytes(bytes).text);
-	output_say("  this device is no longer a member, so it gets no more confirmations or "
+	output_say("  this computer is no longer a member, so it gets no more confirmations or "
 		   "checkpoints");
 	output_say("    To see what to do: peerfs status %s", output_quote(folder));
 }
@@ -670,12 +670,13 @@ void show_space_collected(const json_t *folder, bool shortens_history)
 			   : versions == 1 ? "was"
 					   : "were");
 	if (erased)
-		output_say("  %s of removed files and old versions %s be restored from this device",
-			   format_bytes(erased).text,
-			   dry_run ? "could then no longer" : "can no longer");
+		output_say(
+			"  %s of removed files and old versions %s be restored from this computer",
+			format_bytes(erased).text,
+			dry_run ? "could then no longer" : "can no longer");
 	else if (dry_run && shortens_history && !is_helper) /* tiny files have no blocks to count */
 		output_say("  any removed file that is old enough could then no longer be restored "
-			   "from this device");
+			   "from this computer");
 	if (dry_run && is_helper)
 		output_say(
 			"  a helper finds its garbage only in a real run, by asking the members");

@@ -21,7 +21,7 @@ static void diagnose_clock(json_t *problems, const json_t *clock)
 	const json_int_t offset_ms = json_integer_value(json_object_get(clock, "offset_ms"));
 	const uint64_t minutes = ((uint64_t)llabs(offset_ms) + 30000) / 60000;
 	const bool self = field_flag(clock, "self"), certain = field_flag(clock, "certain");
-	const char *who = self ? "this device" : wording_member(clock);
+	const char *who = self ? "this computer" : wording_member(clock);
 	const char *direction = offset_ms > 0 ? "ahead" : "behind";
 	json_t *p;
 
@@ -31,7 +31,7 @@ static void diagnose_clock(json_t *problems, const json_t *clock)
 		p = problem_add(problems, PROBLEM_CLOCK, "the clock of %s is %s %s", who,
 				format_duration(minutes * 60).text, direction);
 	else
-		p = problem_add(problems, PROBLEM_CLOCK, "the clock of %s is %s %s this device's",
+		p = problem_add(problems, PROBLEM_CLOCK, "the clock of %s is %s %s this computer's",
 				who, format_duration(minutes * 60).text,
 				offset_ms > 0 ? "ahead of" : "behind");
 	problem_explain(p, "%s%s", consequence(clock),
@@ -40,8 +40,8 @@ static void diagnose_clock(json_t *problems, const json_t *clock)
 				: " This was measured when it was last connected.");
 	problem_fix(p,
 		    self      ? "Set the clock, for example with"
-		    : certain ? "Set the clock on that device, for example with"
-			      : "Set the clock on both devices, for example with",
+		    : certain ? "Set the clock on that computer, for example with"
+			      : "Set the clock on both computers, for example with",
 		    "timedatectl set-ntp true");
 }
 

@@ -95,7 +95,7 @@ void summary_set_verdict(json_t *folder, json_t *take_problems)
 		safety = "not confirmed lately";
 	} else if (!worst && field_is(folder, "copies_verdict", "few_keepers")) {
 		link = ", with ";
-		safety = "too few keepers";
+		safety = "too few full copies";
 	} else if (!worst && single) {
 		safety = json_string_value(single);
 	} else if (!worst && field_flag(copies, "safe") && !has_accident) {

@@ -11,9 +11,9 @@
 static void offer_upgrade(json_t *problem, bool here)
 {
 	if (here)
-		fix_offer(problem, "Upgrade peerfs on this device, then run", FIX_RESTART);
+		fix_offer(problem, "Upgrade peerfs on this computer, then run", FIX_RESTART);
 	else
-		problem_fix(problem, "Upgrade peerfs on that device, then run there",
+		problem_fix(problem, "Upgrade peerfs on that computer, then run there",
 			    "peerfs daemon restart");
 }
 
@@ -33,7 +33,7 @@ static void check_outdated(json_t *problems, const json_t *member, const json_t 
 		problem_explain(p, "The folder's history depends on merge rules that it lacks, so "
 				   "it may show files that were removed.");
 	else
-		problem_explain(p, "Until then, all devices use the older merge rules.");
+		problem_explain(p, "Until then, all computers use the older merge rules.");
 }
 
 static bool is_refused(const json_t *members, const char *device)
@@ -60,7 +60,7 @@ void versions_check_folder(json_t *problems, const json_t *folder, const json_t 
 		return;
 	problem_explain(problem_add(problems, PROBLEM_JOIN_REFUSED,
 				    "%s could not join: it " FEATURES_TOO_OLD, joiner),
-			"Upgrade peerfs on that device, then let it try again.");
+			"Upgrade peerfs on that computer, then let it try again.");
 }
 
 static void add_too_old(json_t *problems, const json_t *member)
@@ -68,7 +68,7 @@ static void add_too_old(json_t *problems, const json_t *member)
 	json_t *p = problem_add(problems, PROBLEM_PROTOCOL, "%s " FEATURES_TOO_OLD,
 				wording_member(member));
 
-	problem_explain(p, "This device cannot sync with it, or read files that only it has. "
+	problem_explain(p, "This computer cannot sync with it, or read files that only it has. "
 			   "After the upgrade, the changes of both sides arrive.");
 	offer_upgrade(p, false);
 }
@@ -86,12 +86,12 @@ void versions_check_protocols(json_t *problems, const json_t *members)
 			add_too_old(problems, member);
 		if (!version)
 			continue;
-		json_t *p =
-			problem_add(problems, PROBLEM_PROTOCOL,
-				    "%s uses protocol version %u, and this device uses version %u",
-				    wording_member(member), version, WIRE_VERSION);
+		json_t *p = problem_add(
+			problems, PROBLEM_PROTOCOL,
+			"%s uses protocol version %u, and this computer uses version %u",
+			wording_member(member), version, WIRE_VERSION);
 
-		problem_explain(p, "The two devices cannot connect.");
+		problem_explain(p, "The two computers cannot connect.");
 		offer_upgrade(p, version > WIRE_VERSION);
 	}
 }

@@ -95,7 +95,7 @@ static void export_entry(void *arg, const struct tour_item *e)
 	if (x->unreadable)
 		(void)!map_put(x->unreadable, bytes_text(e->path), bytes_text(""));
 	(void)client_fail(EXIT_PARTLY, "skipped /%s: %s", e->path,
-			  r == ERR_UNREACHABLE ? "its contents are not on this device"
+			  r == ERR_UNREACHABLE ? "its contents are not on this computer"
 					       : err_text(r));
 }
 
@@ -145,7 +145,7 @@ static const char *advice_for_absent(const struct export *x)
 	host_unlock(x->host);
 	presence_free(presence);
 	if (removal != REMOVAL_NONE)
-		return ". This device is no longer a member, so it cannot download the missing "
+		return ". This computer is no longer a member, so it cannot download the missing "
 		       "contents. Ask a member for those files.";
 	return ". To download the missing contents first, run: peerfs daemon start && peerfs fetch "
 	       "FOLDER";
@@ -180,7 +180,7 @@ static enum exits check_hidden_work(const struct export *x)
 			"peerfs recovery --restore --at HELPER");
 	if (!has_keys)
 		return client_fail(EXIT_PARTLY,
-				   "cannot export the files: this device has no key to them. Run "
+				   "cannot export the files: this computer has no key to them. Run "
 				   "the command on a member that is not a helper.");
 	if (is_undecided)
 		return client_fail(EXIT_PARTLY,
@@ -322,10 +322,11 @@ static NOINLINE enum exits export_store(struct store *s, const char *dir)
 	const bool has_exported = !done || done == EXIT_PARTLY;
 
 	if (has_exported && files_are_in(aside_join(&aside, s->path, FILES_PRIVATE)))
-		output_warn("the ignored files in %s were not exported, and no other device has "
+		output_warn("the ignored files in %s were not exported, and no other computer has "
 			    "them. %s: peerfs export %s DIR",
 			    aside.text,
-			    is_foreign ? "With the key of the device that wrote them, run" : "Run",
+			    is_foreign ? "With the key of the computer that wrote them, run"
+				       : "Run",
 			    output_quote(aside.text));
 	if (!done && is_damaged)
 		done = client_fail(

@@ -81,10 +81,10 @@ static void check_entry(void *arg, const struct tour_item *e)
 	if (is_lost || (r == ERR_UNREACHABLE && c->name_absent))
 		(void)client_fail(
 			EXIT_FAILED,
-			"/%s may be damaged: some of its contents are missing on this device",
+			"/%s may be damaged: some of its contents are missing on this computer",
 			e->path);
 	else if (r == ERR_UNREACHABLE && c->missing == MISSING_UNEXPLAINED)
-		output_warn("/%s is incomplete on this device", e->path);
+		output_warn("/%s is incomplete on this computer", e->path);
 	if (!r || (r == ERR_UNREACHABLE && !is_lost))
 		return;
 	c->damaged++;
@@ -261,10 +261,10 @@ static void report_files(const struct checking *c, uint64_t skipped)
 	set_result("files_absent", json_integer((json_int_t)c->absent));
 	set_result("files_damaged", json_integer((json_int_t)c->damaged));
 	set_result("skipped", json_integer((json_int_t)skipped));
-	output_say("files: %s complete on this device, %s %s, %s damaged",
+	output_say("files: %s complete on this computer, %s %s, %s damaged",
 		   format_number(c->whole).text, format_number(c->absent).text,
 		   c->missing == MISSING_UNEXPLAINED ? "incomplete"
-						     : "partly or only on other devices",
+						     : "partly or only on other computers",
 		   format_number(c->damaged).text);
 }
 
@@ -281,7 +281,7 @@ static enum exits report_damage(const struct checking *c, uint64_t damaged_bytes
 				   "the store %s is damaged. To %s, run: "
 				   "peerfs daemon start && peerfs scrub",
 				   s->path,
-				   c->missing == MISSING_NORMAL ? "repair it from other devices"
+				   c->missing == MISSING_NORMAL ? "repair it from other computers"
 								: "see which files are lost");
 	if (c->damaged)
 		return client_fail(EXIT_PARTLY, "the contents of the files above are lost. Restore "

@@ -52,7 +52,7 @@ static enum exits find_store(const char *name, struct store *s)
 		return x;
 	if (!s->recovery_key && access(p.key, F_OK) < 0)
 		return client_fail(EXIT_FAILED,
-				   "cannot read the store: this device's key %s is missing. "
+				   "cannot read the store: this computer's key %s is missing. "
 				   "Restore the key from a backup.",
 				   p.key);
 	if (!s->recovery_key && device_load(&p, &s->device, &made, why, sizeof(why)))
@@ -103,8 +103,8 @@ enum exits offline_cannot_open(const struct store *s, enum err e)
 				   s->path);
 	case ERR_REFUSED:
 		return client_fail(EXIT_REFUSED,
-				   "cannot open the store %s: it belongs to another device, and "
-				   "needs the device.key file of that device",
+				   "cannot open the store %s: it belongs to another computer, and "
+				   "needs the device.key file of that computer",
 				   s->path);
 	case ERR_DAMAGED:
 		return client_fail(EXIT_FAILED,

@@ -72,7 +72,7 @@ static enum exits find_source(struct move *m)
 				   "mounted?",
 				   m->folder, m->configured);
 	return client_fail(EXIT_NO_SUCH,
-			   "there is no folder \"%s\" on this device. To list the folders, run: "
+			   "there is no folder \"%s\" on this computer. To list the folders, run: "
 			   "peerfs status",
 			   m->folder);
 }

@@ -31,12 +31,12 @@ static const struct kind {
 	 ": the note about its deletions has ended", FIX_DECIDE},
 	{"held", PROBLEM_QUARANTINE, "alert", " has made changes that are held back", "alert_ended",
 	 " has no undecided changes any more", FIX_DECIDE},
-	{"held_there", PROBLEM_QUARANTINED_THERE, "alert", " holds back changes of this device",
-	 "alert_ended", " no longer holds back changes of this device", FIX_STATUS},
+	{"held_there", PROBLEM_QUARANTINED_THERE, "alert", " holds back changes of this computer",
+	 "alert_ended", " no longer holds back changes of this computer", FIX_STATUS},
 	{"claim_contested", PROBLEM_CLAIM_BROKEN, "claim", " is also claimed by", "claim_ended",
 	 " is no longer claimed twice", FIX_STATUS},
 	{"claim_forced", PROBLEM_CLAIM_BROKEN, "claim",
-	 ": the claim of this device was released by", "claim_ended",
+	 ": the claim of this computer was released by", "claim_ended",
 	 ": the forced release is acknowledged", FIX_STATUS},
 	{"locked", PROBLEM_LOCKED, "locked",
 	 " cannot be changed here until its program is closed on", "unlocked",
@@ -45,8 +45,8 @@ static const struct kind {
 	 "the store's disk has free space again", FIX_STATUS},
 	{"damaged", PROBLEM_DAMAGED, "error", "stored data is damaged", "recovered",
 	 "the damaged data has been replaced", FIX_STATUS},
-	{"removed", PROBLEM_NOT_MEMBER, "error", "this device was removed from the folder",
-	 "recovered", "this device is a member again", FIX_STATUS},
+	{"removed", PROBLEM_NOT_MEMBER, "error", "this computer was removed from the folder",
+	 "recovered", "this computer is a member again", FIX_STATUS},
 };
 
 /* Returns NULL for a condition that only a newer daemon knows. */

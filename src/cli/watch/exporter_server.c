@@ -61,8 +61,8 @@ enum exits exporter_server_run(const char *address)
 	(void)snprintf(url, sizeof(url), "http://%s%s%s:%u/metrics", strchr(host, ':') ? "[" : "",
 		       host, strchr(host, ':') ? "]" : "", http_port(server));
 	if (!service.refuse)
-		output_warn(
-			"anyone who can reach this address sees the names of folders and devices");
+		output_warn("anyone who can reach this address sees the names of folders and "
+			    "computers");
 	output_say("serving %s", url);
 	output_set_text("url", url);
 	output_flush();

@@ -52,7 +52,7 @@ static const struct {
 	{"conflict", "conflict", "conflicts", TREAT_SINGLY},
 	{"claim", "broken claim", "broken claims", TREAT_SINGLY},
 	{"locked", "locked file", "locked files", TREAT_SINGLY},
-	{"joined", "new device", "new devices", TREAT_MERGED},
+	{"joined", "new computer", "new computers", TREAT_MERGED},
 	{"watching", NULL, NULL, TREAT_SINGLY},
 };
 

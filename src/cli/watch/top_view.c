@@ -107,7 +107,7 @@ static void draw_traffic(struct screen *s, const json_t *sample, uint64_t rows)
 
 	rows -= MIN(rows, json_array_size(folders));
 	screen_line(s, COLOUR_NONE, "%s", "");
-	draw_row(s, COLOUR_DIM, "FOLDER, DEVICE", NULL, "STATE");
+	draw_row(s, COLOUR_DIM, "FOLDER, COMPUTER", NULL, "STATE");
 	json_array_foreach(folders, i, folder)
 	{
 		const json_t *members = json_object_get(folder, "connected");
@@ -187,7 +187,7 @@ static void draw_heading(struct screen *s, const char *title, bool has_entries)
 		screen_line(s, COLOUR_DIM, "%-*s HERE  FILE", FIRST_COLUMNS, title);
 	else if (has_entries)
 		screen_line(s, COLOUR_DIM, "%-*s %-*s %10s  FILE", FIRST_COLUMNS, title,
-			    BAR_COLUMNS + 7, "ON THIS DEVICE", "SIZE");
+			    BAR_COLUMNS + 7, "ON THIS COMPUTER", "SIZE");
 	else
 		screen_line(s, COLOUR_DIM, "%s: none", title);
 }

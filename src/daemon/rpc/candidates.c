@@ -67,7 +67,7 @@ static struct phrase last_seen(const struct node_member *m)
 	struct phrase ret = {"not connected"};
 
 	if (m->self)
-		return (struct phrase){"this device"};
+		return (struct phrase){"this computer"};
 	if (m->connected)
 		return (struct phrase){"connected"};
 	if (ms > 0 && ms <= now)
@@ -81,7 +81,7 @@ static enum exits refuse(const struct candidates *c, struct folders_say *say)
 	const size_t size = sizeof(say->text);
 	size_t len =
 		(size_t)snprintf(say->text, size,
-				 "\"%s\" is ambiguous: several devices have or had that name or "
+				 "\"%s\" is ambiguous: several computers have or had that name or "
 				 "ID. Repeat the command with one of these in its place:",
 				 c->argument);
 

@@ -131,10 +131,9 @@ bool databases_are_stuck(struct host *h, struct inode_id file, const char *actio
 	host_unlock(h);
 	if (stuck)
 		(void)folders_failed(say, EXIT_FALSE,
-				     "cannot %s: %s may have commits that are only on this device, "
-				     "because peerfs cannot "
-				     "apply its SQLite journal. Open the database with its "
-				     "program, and close it.",
+				     "cannot %s: %s may have commits that are only on this "
+				     "computer, because peerfs cannot apply its SQLite journal. "
+				     "Open the database with its program, and close it.",
 				     action, path);
 	return stuck;
 }

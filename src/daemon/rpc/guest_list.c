@@ -200,7 +200,7 @@ static void put_revoked_member(struct daemon *d, struct folder *original, struct
 	if (folder)
 		revocations_each(view->mine, folder, note_revoked_member, o);
 	else /* Nothing may cross while that is unknown. */
-		tell_put(o, "revoked_member", "a device");
+		tell_put(o, "revoked_member", "a computer");
 }
 
 /* Add the facts about the guest's folder, if it is on this computer. */

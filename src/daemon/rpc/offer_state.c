@@ -77,8 +77,9 @@ static json_t *read_file(void)
 
 	if (!file && e != ERR_NOENT)
 		report(REPORT_WARN,
-		       "cannot read %s/" FILE_NAME ", so this device does not know which "
-		       "computers are yours. For each, run: peerfs own DEVICE yes",
+		       "cannot read %s/" FILE_NAME
+		       ", so this computer does not know which computers are yours. For each, run: "
+		       "peerfs own DEVICE yes",
 		       directory);
 	return file;
 }

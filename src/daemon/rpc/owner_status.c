@@ -20,7 +20,7 @@ static json_t *key_json(const struct owner_key *owner)
 	ids_hex(BYTES_OF(owner->record.b), id);
 	field_set_text(o, "id", id);
 	field_set_text(o, "name", owner->key ? owner->key->name : "unknown");
-	field_set_text(o, "by", owner->author ? owner->author->name : "an unknown device");
+	field_set_text(o, "by", owner->author ? owner->author->name : "an unknown computer");
 	return o;
 }
 

@@ -46,7 +46,7 @@ enum exits person_devices_find(struct daemon *d, const char *folder, const char 
 			continue;
 		if (!add_devices(facts, &facts->folders[k], name, ret))
 			return folders_failed(say, EXIT_USAGE,
-					      "\"%s\" has had more than %zu devices. Name one.",
+					      "\"%s\" has had more than %zu computers. Name one.",
 					      name, PERSON_DEVICES_MAX);
 	}
 	return EXIT_DONE;

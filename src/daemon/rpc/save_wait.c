@@ -36,7 +36,7 @@ static const char *reason_of(const struct pending_save *save)
 	if (save->error == ERR_NOSPC)
 		return "cannot be stored, because the disk is full. Free some space on it.";
 	if (save->error == ERR_UNREACHABLE)
-		return "is not stored yet, because parts of the file are on other devices. Run: "
+		return "is not stored yet, because parts of the file are on other computers. Run: "
 		       "peerfs status";
 	if (save->error == ERR_DAMAGED)
 		return "cannot be stored, because a part of the file is damaged. Run: peerfs "

@@ -714,8 +714,8 @@ struct folder *tell_folder_at(struct daemon *d, const char *path, const char **r
 		loop_put(d->loop, f);
 		if (found) {
 			(void)snprintf(say->text, sizeof(say->text),
-				       "cannot look up %s: this device is a helper, which "
-				       "cannot read the files",
+				       "cannot look up %s: this computer is a helper, which cannot "
+				       "read the files",
 				       path);
 			return NULL;
 		}

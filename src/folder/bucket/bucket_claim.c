@@ -27,7 +27,7 @@
 #define SHORT_ID_BYTES 4
 #define RIVALS_MAX 64 /* claims that one take-over removes */
 #define FIRST_GENERATION 1 /* it has no object */
-#define COPY_IS_RUNNING "another copy of this device's store has taken this prefix over"
+#define COPY_IS_RUNNING "another copy of this computer's store has taken this prefix over"
 
 struct claiming {
 	struct objects *objects;
@@ -145,17 +145,17 @@ static enum err read_claim(const struct claiming *c, const char *name, struct bu
 static enum err refuse_busy(const struct claiming *c)
 {
 	static const char advice[] =
-		"Choose another prefix. If that device is lost, add --take-over";
+		"Choose another prefix. If that computer is lost, add --take-over";
 	char id[2 * SHORT_ID_BYTES + 1];
 	struct bucket_owner owner;
 
 	if (read_claim(c, c->rival, &owner))
-		return refuse(c, ERR_BUSY, "another device uses this prefix. %s", advice);
+		return refuse(c, ERR_BUSY, "another computer uses this prefix. %s", advice);
 	const int64_t now_ms = clock_wall_ms();
 	const int64_t age_ms = now_ms - MIN(now_ms, MAX(owner.since_ms, 0));
 
 	ids_hex((struct bytes){owner.device.b, SHORT_ID_BYTES}, id);
-	return refuse(c, ERR_BUSY, "another device (%s) has used this prefix for %s. %s", id,
+	return refuse(c, ERR_BUSY, "another computer (%s) has used this prefix for %s. %s", id,
 		      format_duration((uint64_t)age_ms / 1000).text, advice);
 }
 
@@ -171,7 +171,7 @@ static enum err identify(const struct claiming *c)
 	if (e == ERR_VERSION)
 		return refuse(c, e,
 			      "a newer version of peerfs has written to this prefix. Upgrade "
-			      "peerfs on this device");
+			      "peerfs on this computer");
 	if (e == ERR_FORGED)
 		return refuse(c, ERR_EXIST, "this prefix holds another folder. Choose another one");
 	return e ? refuse(c, ERR_NOENT, "this prefix holds no folder") : ERR_OK;
@@ -249,7 +249,7 @@ static enum err become_only_owner(struct claiming *c, bool take_over)
 		return refuse_busy(c);
 	return c->has_own ? ERR_OK
 			  : refuse(c, ERR_BUSY,
-				   "another device is taking this prefix over, or the server "
+				   "another computer is taking this prefix over, or the server "
 				   "does not list new objects at once");
 }
 
@@ -348,8 +348,8 @@ static enum err check(struct claiming *c, const struct bucket_claim *self)
 	if (c->has_own) /* a second claimant withdraws, or removes this claim */
 		return is_superseded(c, self) ? refuse(c, ERR_BUSY, COPY_IS_RUNNING) : ERR_OK;
 	return refuse(c, ERR_BUSY, "%s",
-		      c->rival[0] ? "another device has taken this prefix over"
-				  : "this device's claim on the prefix was deleted");
+		      c->rival[0] ? "another computer has taken this prefix over"
+				  : "this computer's claim on the prefix was deleted");
 }
 
 enum err bucket_claim_check(struct objects *o, const struct bucket_claim *self,

@@ -188,13 +188,13 @@ static void describe(struct bucket_mover *m, enum err e, bool is_local,
 		     char ret[OBJECTS_PROBLEM_MAX])
 {
 	if (is_local)
-		(void)snprintf(ret, OBJECTS_PROBLEM_MAX, "the store on this device has failed: %s",
-			       err_text(e));
+		(void)snprintf(ret, OBJECTS_PROBLEM_MAX,
+			       "the store on this computer has failed: %s", err_text(e));
 	else if (e == ERR_BUSY)
 		(void)snprintf(
 			ret, OBJECTS_PROBLEM_MAX,
-			"this device's claim on the prefix is gone. Another device has taken it "
-			"over, a copy of this device is running, or the objects were deleted");
+			"this computer's claim on the prefix is gone. Another computer has taken "
+			"it over, a copy of this computer is running, or the objects were deleted");
 	else if (e == ERR_DAMAGED || e == ERR_MALFORMED || e == ERR_VERSION)
 		(void)snprintf(ret, OBJECTS_PROBLEM_MAX, "an object cannot be used: %s",
 			       err_text(e));

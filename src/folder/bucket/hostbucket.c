@@ -306,9 +306,10 @@ static enum err check_same_bucket(const struct setting *s)
 	e = objects_read(r->objects, remote_name(&table.id).text,
 			 &(struct objects_range){0, 1, &byte}, REMOTE_REQUEST_MS);
 	if (e == ERR_NOENT || e == ERR_DAMAGED)
-		(void)snprintf(s->problem, OBJECTS_PROBLEM_MAX,
-			       "the contents of this device are not at that location. If they are "
-			       "lost, add --take-over to fetch them again from the other devices");
+		(void)snprintf(
+			s->problem, OBJECTS_PROBLEM_MAX,
+			"the contents of this computer are not at that location. If they are lost, "
+			"add --take-over to fetch them again from the other computers");
 	else if (e)
 		objects_problem(r->objects, s->problem);
 	return e == ERR_DAMAGED ? ERR_NOENT : e;

@@ -168,7 +168,7 @@ bool rulefile_problem(const struct rulefile *f, char ret[RULEFILE_PROBLEM_MAX])
 	if (f->error) {
 		(void)snprintf(ret, RULEFILE_PROBLEM_MAX,
 			       "its newest version cannot be read (%s), so new files below it stay "
-			       "on this device for now",
+			       "on this computer for now",
 			       f->error == ERR_AGAIN ? "it has not been fetched yet"
 						     : err_text(f->error));
 		return true;

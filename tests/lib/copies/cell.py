@@ -40,7 +40,8 @@ def excused(folder, actions, state):
     if state == "history_erased" and folder.nas.role == "helper" and not folder.laptop.is_serving:
         kinds.add(HISTORY)
     # "leave" warns about history that no keeper will take, and proceeds.
-    if state == "history_erased" and "no keeper was fetching" in "".join(folder.told.values()):
+    if (state == "history_erased" and
+            "no computer with a full copy was fetching" in "".join(folder.told.values())):
         kinds.add(HISTORY)
     # A bucket answers from its listing.
     if state == "corrupt" and isinstance(folder.nas, Bucket):

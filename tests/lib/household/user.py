@@ -79,7 +79,7 @@ def follow_one(house, computer, tried):
     for problem in problems(computer, house.heeds_notes):
         for fix in problem["fixes"]:
             places = named(house.computers, fix["text"])
-            if re.search("there|that device", fix["text"]):
+            if re.search("there|that computer", fix["text"]):
                 places += named(house.computers, problem["text"])
             if "admin" in fix["text"] or "peerfs retire" in fix["command"]:
                 places = house.seats()

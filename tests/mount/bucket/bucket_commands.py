@@ -103,7 +103,7 @@ def one_device_for_each_prefix(make):
     keeper.upload()
     laptop.run("keep", "docs", "all")
     laptop.use(server, code=9)
-    assert "another device uses this prefix" in laptop.error
+    assert "another computer uses this prefix" in laptop.error
     assert laptop.bucket() is None and not files_with_the_secret(laptop)
     eventually(lambda: not laptop.programs(), what="the end of the programs")
     stranger = make("stranger", Keeper)

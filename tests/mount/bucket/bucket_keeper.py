@@ -69,7 +69,7 @@ def members_read_through_the_keeper(make):
     assert folder["local"] <= 9 * MIB < folder["size"] and not keeper.bucket_problems()
     assert 41 * MIB <= folder["bucket"]["bucket_bytes"] <= stored(server)
     assert "nothing to upload" in keeper.run("status")
-    assert "in this device's bucket" in keeper.run("why", keeper.path("before"))
+    assert "in this computer's bucket" in keeper.run("why", keeper.path("before"))
     assert keeper.about("before")["state"] != "local"
     scan = cat_as(keeper, "clamscan", keeper.path("before"))
     assert b"No route to host" in scan.stderr and not scan.stdout

@@ -98,7 +98,7 @@ def gc_reports_old_versions_and_purge_deletes_them(make):
     others = {(in_use, "1"): b"before an attack", ("docs/nested/folder", "1"): b"not ours"}
     old = set(server.versions)
     server.versions |= others
-    assert "purged on all devices" in purge_secret(keeper)
+    assert "purged on all computers" in purge_secret(keeper)
     assert not old & set(server.versions) and set(others) <= set(server.versions)
 
 

@@ -89,7 +89,7 @@ def the_folder_and_its_history_come_back(make):
     assert spare.status()["role"] == "admin" and spare.status()["keeps"]
     assert not spare.bucket()["cached_bytes"] and disk_usage(spare.store("packs")) < MIB
     assert not os.path.exists(spare.data("recovery"))
-    assert "on this device and in its bucket can be read" in " ".join(spare.run("status").split())
+    assert "on this computer and in its bucket can be read" in " ".join(spare.run("status").split())
     spare.run("gc", "docs")
     assert tree(spare.dir) == expected
     assert read(past(spare, then, "edited")) == old["edited"]
@@ -399,7 +399,7 @@ def a_surviving_keeper_stops(make):
     keeper.start()
     put(keeper, unwanted=MIB)
     keeper.run("bucket", "wait", "docs", "--timeout", str(PATIENCE - 10), code=None)
-    assert keeper.code and "is no longer this device" in keeper.error, keeper.error
+    assert keeper.code and "is no longer this computer" in keeper.error, keeper.error
     assert server.list() == objects
     keeper.stop()
     spare.start()

@@ -116,7 +116,7 @@ def the_page_has_a_switch(make):
         browser.open(server.url)
         browser.until("$('.notes button')?.click() ?? $('.notes .problems')")
         assert "BitTorrent" not in browser.texts("main")[0]
-        browser.activate("Devices")
+        browser.activate("Computers and the recovery paper")
         browser.activate("Sync away from home")
         browser.wait_for("BitTorrent", "dialog")
         browser.activate("Cancel")

@@ -87,7 +87,7 @@ def mistakes_are_explained(make):
             ("daemon starrt", 'Did you mean "peerfs daemon start"?'),
             ("undo", "To get a file back, run: peerfs restore PATH"),
             ("trash", "run: peerfs versions DIR"),
-            ("add", "To add a device, run: peerfs invite"),
+            ("add", "To add a computer, run: peerfs invite"),
             ("remove docs", "run: peerfs leave FOLDER"),
             ("paper", "run: peerfs recovery --print --paper"),
             ("free", 'Did you mean "peerfs evict"?'),

@@ -63,7 +63,7 @@ def a_new_folder_passes(make):
     assert not failures(a) and not failures(b)
     assert "ok:      1 of 1 other member is reachable" in a.run("doctor")
     b.stop()
-    assert "the keeper beta is not connected, last seen" in await_problem(
+    assert "the full copy on beta is not connected, last seen" in await_problem(
         a, "member_absent", "note")["text"]
     write(a.path("later"), os.urandom(100_000))
     await_problem(a, "this_device_only", "note")
@@ -148,7 +148,7 @@ def the_key_is_lost(make):
 
     os.unlink(key)
     a.run("daemon", "start")
-    assert "another device key" in a.error and "permission denied" not in a.error
+    assert "another computer's key" in a.error and "permission denied" not in a.error
     assert f"{key} does not open \"docs\"" in examine(a)["store_key"]["text"]
     new_key = read(key)
     write(backup + "-wrong", os.urandom(32))
@@ -332,7 +332,7 @@ def another_protocol(make):
     assert Rogue(make, a).does("version", 3)
     problem = examine(a)["other_protocol"]
     assert problem["text"].startswith("rogue-writer uses protocol version 3")
-    assert "on this device" in problem["fixes"][0]["text"] and problem["text"] in a.run("status")
+    assert "on this computer" in problem["fixes"][0]["text"] and problem["text"] in a.run("status")
 
 
 def a_helper_needs_no_fuse(make):

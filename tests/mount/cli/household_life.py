@@ -191,7 +191,7 @@ def set_up(home):
     assert note.startswith("6 files") and "originals" in note
     assert home.shell("laptop", "peerfs status").count("home network only") == 1
     assert "is a folder" in home.machines["nas"].start("peerfs accept Pictures").finish(10)
-    assert "2 of 2 other devices connected" in home.shell("nas", "peerfs status")
+    assert "2 of 2 other computers connected" in home.shell("nas", "peerfs status")
     home.follow(recipe("start", "Check that the folders are safe"))
 
 
@@ -230,7 +230,7 @@ def hand_down_the_desktop(home):
     output = home.follow(adapted(steps[:2], Pictures="Music") + steps[1:])
     left = home.shell("desktop", "grep -rl private . || true").split()
     assert left == ["./Pictures.before-peerfs/beach"]  # The manual removed those of Documents.
-    assert f"{HOME}/Pictures.before-peerfs is still on this device" in output
+    assert f"{HOME}/Pictures.before-peerfs is still on this computer" in output
     home.check("spare", "nas")
 
     plan = home.machines["desktop"].start("peerfs create ~/Homework")

@@ -130,10 +130,10 @@ def evict(make):
     assert result(a, "evict", path, code=3)["error"].endswith(f"Run: peerfs unpin '{path}'")
     a.run("unpin", path)
     a.run("copies", a.dir, "2")
-    assert "too few keepers" in result(a, "evict", path, code=13)["error"]
+    assert "too few full copies" in result(a, "evict", path, code=13)["error"]
     a.run("copies", a.dir, "1")
     a.run("keep", a.dir, "all")
-    assert "this device is a keeper" in result(a, "evict", path, code=3)["error"]
+    assert "this computer keeps a full copy" in result(a, "evict", path, code=3)["error"]
 
 
 def resolve(make):
@@ -160,7 +160,7 @@ def plain_wait_fails_if_contents_are_left(make):
     write(a.path("file"), os.urandom(1 << 20))
     check(result(a, "wait", "--timeout", "60", code=7), done=False, pointless=False)
     a.run("wait", code=7)
-    assert "no keeper or helper has confirmed 1 file" in a.error
+    assert "no helper or computer with a full copy has confirmed 1 file" in a.error
     a.run("wait", "--pushed")
 
 

@@ -54,11 +54,11 @@ def removing_a_keeper_does_not_condemn_the_files_of_another(make):
     assert laptop.json("retire", "desk")["folders"][0]["stranded_paths"] == [{"path": "lost"}]
     os.unlink(laptop.path("lost"))
     text = laptop.run("status") + laptop.run("why", laptop.path("book"), code=None)
-    alarms = ("has left", "no keeper has it", "no keeper has confirmed it", "--unreadable")
+    alarms = ("has left", "no full copy has it", "no full copy has confirmed it", "--unreadable")
     assert not any(s in text for s in alarms), text
     assert not laptop.status()["safety"]["safe"]
     assert "returned 0 files" in laptop.run("restore", "--unreadable", "docs", code=3)
-    assert "the keeper nas" in laptop.error
+    assert "the full copy on nas" in laptop.error
 
 
 def history_only_on(keeper, laptop, deleted):
@@ -120,10 +120,10 @@ def a_local_rule_deletes_nothing_elsewhere(make):
     advice = {fix["text"]: shlex.split(fix["command"])[3] for fix in fixes(a)
               if "ignore apply" in fix["command"]}
     assert advice == {"Change the rules, or share with all members": a.path("note"),
-                      "Change the rules, or delete from all other devices": a.path("x.o")}
+                      "Change the rules, or delete from all other computers": a.path("x.o")}
     assert f"ignore apply {a.path('note')}" in a.run("why", a.path("note"))
     terminal = Terminal(a, "ignore", "apply", a.dir).expect("Share 1 entry").type("y\n")
-    terminal.expect("Delete 2 entries from all other devices").type("n\n").finish()
+    terminal.expect("Delete 2 entries from all other computers").type("n\n").finish()
     a.run("ignore", "apply", "--yes", a.path("x.o"))
     eventually(lambda: set(os.listdir(b.dir)) == {".peerfsignore", "note", "videos"})
     assert "ignore apply" not in a.run("status")

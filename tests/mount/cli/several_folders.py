@@ -126,7 +126,7 @@ def sizes_are_added_up(make):
         joining.answer("n", "n").finish(1)
         inviting.finish()
         assert re.findall(r"This computer (.*) \(22.0 MiB needed", text) == [
-            "keeps a full copy", "keeps a full copy unless two other devices do",
+            "keeps a full copy", "keeps a full copy unless two other computers do",
             "stores files on demand, and is no full copy"], text
         assert "other folders need 44.0 MiB" in text
         b.stop()

@@ -89,7 +89,7 @@ def a_folder_alone(make):
     a.create()
     a.run("create", "other", a.dir + "2")
     a.run("umount", a.dir + "2")
-    expect(a, "not shared yet", "0 files", "this device, an admin")
+    expect(a, "not shared yet", "0 files", "this computer, an admin")
     write(a.path("f"), b"x")
     text = expect(a, "not shared yet, and not safe", "1 file (1 byte) is only on this computer",
                   "peerfs invite docs")
@@ -108,28 +108,29 @@ def a_folder_alone(make):
 
 
 def where_the_copies_are(make):
-    """Each device says what it knows about files that no keeper has, and no more."""
+    """Each device says what it knows about files that no full copy has, and no more."""
     a, b = pair(make)
     share(a, b, "large", MIB)
     share(a, b, "small", 10)
     expect(a, "up to date, but not safe", "1 file (1.0 MiB) is only on this computer",
-           "1 file (10 bytes) is also on other devices, but no keeper has it")
+           "1 file (10 bytes) is also on other computers, but no full copy has it")
     assert unkept(a) == {"this_device_only": (1, MIB), "also_elsewhere": (1, 10)}
     assert a.status()["safety"]["only_here_files"] == 2
     assert "it is only on this computer" in a.run("status", a.path("large"))
-    expect(b, "up to date, but not safe", "is not on this device, and no keeper has confirmed it")
+    expect(b, "up to date, but not safe",
+           "is not on this computer, and no full copy has confirmed it")
     b.run("fetch", b.dir)
     text = expect(b, "up to date, but not safe",
-                  "2 files (1.0 MiB) are also on other devices, but no keeper has them")
+                  "2 files (1.0 MiB) are also on other computers, but no full copy has them")
     assert "only on this" not in text + b.run("du", b.dir)
     fix(a, "no_keeper", on=b)
-    expect(a, "up to date and safe", "1 other device keeps everything")
+    expect(a, "up to date and safe", "1 other computer keeps everything")
     assert a.status()["verdict"] == "up_to_date" and not unkept(a)
     assert list(problems(a)) == ["single_admin"]
-    expect(b, "up to date", "2 files (1.0 MiB) are kept by this device and no other keeper")
+    expect(b, "up to date", "2 files (1.0 MiB) are kept by this computer and in no other full copy")
     a.run("copies", a.dir, "2")
-    expect(a, "up to date, with too few keepers",
-           "should have 2 keepers, but only 1 has everything")
+    expect(a, "up to date, with too few full copies",
+           "should have 2 full copies, but only 1 has everything")
     a.run("copies", a.dir, "1")
     a.run("evict", a.dir)
     b.run("keep", b.dir, "none")
@@ -147,7 +148,8 @@ def an_author_may_lack_the_contents(make):
     assert unkept(a) == {"unknown": (1, 4 * MIB + 1)}
     share(b, a, "his", MIB)
     a.run("revoke", "beta")
-    expect(a, "needs attention", "1 file (1.0 MiB) is not on this device, and its author has left")
+    expect(a, "needs attention",
+           "1 file (1.0 MiB) is not on this computer, and its author has left")
 
 
 def a_rejoined_author_has_a_new_store(make):
@@ -277,7 +279,7 @@ def a_helper_has_no_mount(make):
     a, h = make("alpha"), make("server")
     a.create()
     h.run("join", a.invite("--role", "helper"))
-    expect(h, "up to date", "this device cannot read them", "this device, a helper")
+    expect(h, "up to date", "this computer cannot read them", "this computer, a helper")
     expect(a, "up to date", "only helpers are connected")
     assert problems(a)["only_helpers"]["severity"] == "note"
     assert json.loads(h.run("status", "docs", "--json"))["folders"][0]["problems"] == []
@@ -314,11 +316,11 @@ def removed_devices_are_told(make):
     eventually(lambda: a.connected() == 2, what="the connections")
     a.run("revoke", "beta")
     a.run("retire", "gamma")
-    text = expect(b, "this device was revoked", "read-only", "peerfs leave --force docs",
-                  "this device, no longer a member")
+    text = expect(b, "this computer was revoked", "read-only", "peerfs leave --force docs",
+                  "this computer, no longer a member")
     assert list(problems(b)) == ["revoked"] and "writer: connected" not in text
-    assert "has revoked this device" in b.run("why", b.dir)
-    expect(c, "this device was retired", "read-only", "To leave instead")
+    assert "has revoked this computer" in b.run("why", b.dir)
+    expect(c, "this computer was retired", "read-only", "To leave instead")
     for device in b, c:
         with pytest.raises(OSError) as refusal:
             write(device.path("late"), b"refused")
@@ -333,7 +335,7 @@ def revoked_while_offline(make):
     write(b.path("late"), b"only here")
     a.run("revoke", "beta")
     b.run("resume")
-    text = expect(b, "this device was revoked", "exist only here",
+    text = expect(b, "this computer was revoked", "exist only here",
                   "only copy of files that the members")
     write(b.path("later"), b"a notice does not change the role")
     assert "new work is not sent" in text and "read-only" not in text, text
@@ -354,7 +356,7 @@ def export_suggests_fetching_only_to_a_member(make, state):
     if state != "member":
         a.run("revoke", "beta")
         b.run("resume")
-        expect(b, "this device was revoked")
+        expect(b, "this computer was revoked")
     b.stop()
     b.run("export", "docs", b.home + "/out", code=3)
     assert ("peerfs fetch" if state == "member" else "no longer a member") in b.error, b.error
@@ -407,8 +409,8 @@ def one_key_on_two_machines(make):
     b.start()
     c.start()
     expect(a, "two machines use the same key", "the key of beta", "They are at 127.0.0.1:")
-    expect(b, "two machines use the same key", "the key of this device")
-    expect(c, "two machines use the same key", "the key of this device")
+    expect(b, "two machines use the same key", "the key of this computer")
+    expect(c, "two machines use the same key", "the key of this computer")
     assert a.status()["verdict"] == "duplicate_key" and "two machines" in a.run("why", a.dir)
 
 

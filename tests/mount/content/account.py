@@ -40,7 +40,7 @@ def wait_announces_the_check_and_counts_an_absent_keeper(make):
     laptop, nas = laptop_and_keeper(make)
     terminal = Terminal(laptop, "wait", "--copies", "1")
     terminal.finish()
-    assert b"Checking the keepers' disks" in terminal.received
+    assert b"Checking the disks of the full copies" in terminal.received
     nas.stop()
     laptop.run("wait", "--copies", "1")
 

@@ -81,7 +81,7 @@ def gc_is_advised_only_when_the_absent_laptop_has_returned(make):
     laptop.stop()
     fill_keeper(nas, node)
     node.run("wait", "docs", "--copies", "1", "--timeout", "1", code=4)
-    assert "the keeper nas is full" in node.error
+    assert "nas is full" in node.error
     eventually(lambda: "because of laptop" in nas.run("status", code=None) and
                not any(" gc " in command for command in advised_commands(nas)), what="the cause")
     assert "until laptop" in problems_in(nas.json("status"))["not_copying"]["detail"]

@@ -51,7 +51,7 @@ def frees_history_when_asked(make):
     space = a.json("du", a.dir)["space"]
     assert sum(space[key] for key in PARTS) == space["total"], space
     for text in a.run("status", "docs", "--verbose"), a.run("du", a.dir):
-        assert "MiB  history" in text and "cannot be evicted: too few keepers" in text, text
+        assert "MiB  history" in text and "cannot be evicted: too few full copies" in text, text
     assert a.run("du", "--local", a.dir) == f"2.0 MiB\t{a.dir}\n"
     assert "space" not in a.json("du", a.path("kept"))
 
@@ -267,7 +267,7 @@ def retire_is_advised_only_where_it_works(make):
     os.unlink(b.path("file"))
     text = b.run("gc", "--older-than", "0", code=3)
     assert "because of alpha" in text and "retire alpha" not in text, text
-    assert "No other device is an admin" in text, text
+    assert "No other computer is an admin" in text, text
     assert "run on alpha: peerfs retire gamma docs" in text and text.count(" MiB ") == 1, text
 
 
@@ -298,7 +298,8 @@ def history_that_fills_the_cache_is_named(make):
     eventually(lambda: mib(b.status()["space"], "history") == [6], what="the history")
     size = f"{b.status()['space']['history'] * 10 // MIB / 10} MiB"
     b.run("fetch", b.path("other"), code=6)
-    assert f"{size} of history leaves too little room in cache_size (4.0 MiB)" in b.error, b.error
+    assert f"{size} of history leaves too little free space in cache_size (4.0 MiB)" in b.error, \
+        b.error
     for text in b.run("status", "docs"), b.run("why", b.path("other")):
         assert f"History (removed files and old versions) takes {size}" in text, text
         assert "peerfs gc docs --older-than 0" in text, text
@@ -317,11 +318,11 @@ def a_failed_fetch_names_one_cause(make):
     b.run("pin", b.path("large"))
     b.run("fetch", b.path("large"))
     b.run("fetch", b.path("small"), code=6)
-    assert "Files that cannot be evicted leave too little room" in b.error, b.error
+    assert "Files that cannot be evicted leave too little free space" in b.error, b.error
     a.stop()
     eventually(lambda: not b.connected(), what="the end of the connection")
     b.run("fetch", b.path("small"), code=6)
-    assert "No device that is known to have the contents is connected" in b.error, b.error
+    assert "No computer that is known to have the contents is connected" in b.error, b.error
 
 
 def the_store_of_a_git_lock_is_not_called_ignored_files(make):

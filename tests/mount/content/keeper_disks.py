@@ -62,7 +62,7 @@ def a_dead_disk_stops_evictions(make, role):
     laptop, nas, disk = household(make, role)
     disk.die()
     check_keeps_last_copy(laptop, "keeper_stopped", "error", "nas has stopped")
-    assert "nas: keeper, but its store has failed" in laptop.run("why", laptop.path("photo"))
+    assert "nas: full copy, but its store has failed" in laptop.run("why", laptop.path("photo"))
     nas.kill()
     laptop.run("daemon", "restart")
     assert "keeper_stopped" in problems(laptop) and not laptop.status()["safety"]["safe"]
@@ -110,7 +110,7 @@ def enter_gives_up_no_full_copy_for_a_keeper_in_trouble(make, trouble):
     desk.run("wait", "docs", "--copies", "1")
     for command in "evict", "leave":
         terminal = Terminal(desk, command, "docs")
-        assert terminal.question().endswith("[y/N] ") and "on 1 other device" in terminal.text
+        assert terminal.question().endswith("[y/N] ") and "on 1 other computer" in terminal.text
         terminal.answer("").finish(1)
     assert desk.status()["keeps"]
 
@@ -123,7 +123,7 @@ def enter_gives_up_no_copy_that_nobody_has_confirmed(make):
     write(laptop.path("new"), os.urandom(5000))
     await_problem(laptop, "keeper_full", "warning")
     terminal = Terminal(laptop, "evict", "docs")
-    assert terminal.question().endswith("[y/N] ") and "No other device has" in terminal.text
+    assert terminal.question().endswith("[y/N] ") and "No other computer has" in terminal.text
     terminal.answer("").finish(1)
     assert laptop.status()["keeps"]
 
@@ -277,7 +277,7 @@ def evicting_waits_for_an_unreachable_keeper(make, user):
         terminal = Terminal(laptop, "evict", "docs") if user == "person" else Terminal(
             laptop, "-c", '"$0" evict docs; exit', PEERFS, program="/bin/sh")
         said = " ".join(terminal.finish(code=3).split())
-        assert warning in said and "until a keeper has verified" in said
+        assert warning in said and "until another has verified" in said
     eventually(lambda: laptop.json("du", "docs")["deferred"] == {"files": 1, "bytes": len(PHOTO)})
     laptop.run("daemon", "restart")
     assert local(laptop) == len(PHOTO)
@@ -403,7 +403,7 @@ def retiring_distrusts_an_absent_keeper(make, had):
         laptop.run("revoke", "old", code=13)
     said = laptop.run("retire", "old")
     assert local(laptop) == (0 if had in ("nothing", "lost") else len(photo))
-    assert had == "helper" or "A keeper could not be checked" in said
+    assert had == "helper" or "A full copy could not be checked" in said
 
 
 def history_stays_while_the_keeper_is_absent(make):

@@ -25,15 +25,15 @@ def a_small_laptop_relies_on_the_server(make):
     files = {f"film{k}": put(laptop, f"film{k}", 6 * MIB) for k in range(4)}
     laptop.run("wait", "docs", "--copies", "1")
     eventually(lambda: local(laptop, "") < 12 * MIB, what="the eviction")
-    assert "server: keeper" in laptop.run("why", laptop.path("film0"))
-    assert ", helper, keeper, " in laptop.run("peers")
+    assert "server: full copy" in laptop.run("why", laptop.path("film0"))
+    assert ", helper, full copy, " in laptop.run("peers")
     assert laptop.status()["safety"]["copies"] == 1
     assert "all are here" in server.run("status", "--verbose", "docs", code=None)
     laptop.run("evict", "docs")
     assert local(laptop, "") == 0
 
     server.run("leave", "docs", code=13)
-    assert "this helper is a keeper" in server.error
+    assert "this helper keeps a full copy" in server.error
     server.run("config", "set", "folder.docs.cache_size", "4M")
     server.kill()
     laptop.stop()
@@ -42,8 +42,8 @@ def a_small_laptop_relies_on_the_server(make):
     eventually(lambda: laptop.connected() == 1, what="the session")
     put(laptop, "more", 2 * MIB)
     laptop.run("wait", "docs", "--copies", "1", code=4)
-    assert "the keeper server is full" in laptop.error
-    assert "keeper server cannot store more" in laptop.run("status", code=None)
+    assert "server is full" in laptop.error
+    assert "server cannot store more" in laptop.run("status", code=None)
     laptop.run("evict", laptop.path("more"), code=None)
     assert local(laptop, "more") == 2 * MIB
     server.run("config", "set", "folder.docs.cache_size", "1G")
@@ -84,7 +84,7 @@ def a_forced_removal_counts_the_files(make):
     laptop.run("wait", "docs", "--copies", "1")
     laptop.run("evict", "docs")
     assert "may have the only copy of 1 file " in laptop.run("retire", "server", "--force")
-    eventually(lambda: "It was a keeper" in server.run("status", code=None), what="the notice")
+    eventually(lambda: "It kept a full copy" in server.run("status", code=None), what="the notice")
 
 
 def a_reset_server_is_filled_again(make):

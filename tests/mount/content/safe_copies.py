@@ -48,17 +48,17 @@ def safe_means_two_places(make):
     a, b = with_receiver(make, "keeper")
     put(a, "video")
     await_verdict(a, "up to date and safe")
-    assert "Members  1 of 1 other device connected" in a.run("status")
+    assert "Members  1 of 1 other computer connected" in a.run("status")
     assert not b.status()["safety"]["safe"], "another device's cache does not count"
-    assert "beta, keeper\n" in a.run("devices") and "(this device)\n" in a.run("devices")
+    assert "beta, full copy\n" in a.run("devices") and "(this computer)\n" in a.run("devices")
     assert "garbage" not in a.run("status") and "garbage" in a.run("status", "--verbose")
     a.run("evict", a.path("video"))
     await_verdict(a, "up to date, but 1.0 MiB are only on beta")
     text = a.run("status")
-    assert "Keepers  beta\n" in text and len(text.splitlines()) <= 8, text
+    assert "Copies   beta\n" in text and len(text.splitlines()) <= 8, text
     assert a.status()["safety"]["only_on"] == [
         {"name": "beta", "device": b.json("status")["device"], "files": 1, "bytes": MIB}]
-    assert "1 file (1.0 MiB) is only on one keeper" in a.run("du", a.dir)
+    assert "1 file (1.0 MiB) is only in one full copy" in a.run("du", a.dir)
     assert not failures(a)
     cure(a, "single_copy", "note")
     for device in a, b:
@@ -97,7 +97,7 @@ def a_silent_keeper_is_no_place(make):
     await_verdict(a, "offline, and not confirmed lately")
     assert not a.status()["safety"]["safe"]
     assert failures(a) == {"silent_keeper", "no_keeper"}
-    assert "beta, keeper (silent)" in a.run("devices")
+    assert "beta, full copy (unreachable)" in a.run("devices")
     why = a.run("why", a.path("video"))
     assert "does not count" in why, why
     assert "--unreadable" not in why + a.run("status", "--verbose")
@@ -110,7 +110,7 @@ def a_full_cache_names_the_absent_keeper(make):
     b.stop()
     eventually(lambda: not a.connected(), what="the disconnection")
     a.run("config", "set", "folder.docs.cache_size", "4M")
-    eventually(lambda: "the keeper beta are not evicted" in a.run("status"), what="the cause")
+    eventually(lambda: "the full copy on beta are not evicted" in a.run("status"), what="the cause")
 
 
 def a_single_admin_is_a_note(make):
@@ -128,7 +128,7 @@ def promises_on_their_way_are_no_missing_copies(make):
     a.run("keep", "docs", "all")
     put(a, "photo")
     a.run("wait", "--copies", "1")
-    assert "enough keepers" not in a.run("keep", "docs", "none")
+    assert "enough full copies" not in a.run("keep", "docs", "none")
     put(a, "letter")
     a.run("evict", a.path("letter"))
     assert a.json("du", a.path("letter"))["local"] == 0
@@ -136,9 +136,9 @@ def promises_on_their_way_are_no_missing_copies(make):
     a.run("wait", "--pulled")
     a.run("wait", "--copies", "1")
     b.stop()
-    assert "enough keepers" not in a.run("keep", "docs", "none")
+    assert "enough full copies" not in a.run("keep", "docs", "none")
     a.run("evict", "docs", code=13)
-    assert "must confirm its copy again" in a.error
+    assert "must confirm its full copy again" in a.error
 
 
 def a_full_keeper_says_how_to_go_on_demand(make):

@@ -219,7 +219,7 @@ def du_and_the_page_name_held_history(make):
     eventually(lambda: not nas.connected(), what="the disconnection")
     nas.run("config", "set", "folder.docs.keep_versions", "0")
     reason = "held because an absent or removed"
-    eventually(lambda: f"4.0 MiB is {reason} device" in " ".join(nas.run("du", "docs").split()),
+    eventually(lambda: f"4.0 MiB is {reason} computer" in " ".join(nas.run("du", "docs").split()),
                what="the held history")
     with Server(nas) as server, Browser() as browser:
         browser.open(server.url)

@@ -40,7 +40,7 @@ def fetch_and_pin(make):
     for name in "once/big", "once/sub/small", "pinned/new/z":
         assert read(b.path(name)) == files[name]
     b.run("fetch", b.path("pinned"), code=6)
-    assert "no device that is known to have it" in b.run("why", b.path("pinned/late"))
+    assert "no computer that is known to have it" in b.run("why", b.path("pinned/late"))
 
 
 def the_last_copy_stays(make):
@@ -55,8 +55,8 @@ def the_last_copy_stays(make):
     b.run("keep", b.dir, "all")
     eventually(lambda: a.status()["safety"]["keepers"] == 1, what="the news")
     a.run("wait", "--copies", "1", *WAIT)
-    assert "and safe" in a.run("status") and "Keepers  beta\n" in a.run("status")
-    assert attr(a, "one", "holders") == "beta" and "beta: keeper" in a.run("holders", a.path("one"))
+    assert "and safe" in a.run("status") and "Copies   beta\n" in a.run("status")
+    assert attr(a, "one", "holders") == "beta" and "beta: full copy" in a.run("holders", a.path("one"))
     b.stop()
     write(a.path("three"), random.randbytes(MIB))
     a.run("wait", "--copies", "1", "--timeout", "0", code=7)
@@ -236,7 +236,7 @@ def lost_file(make):
     keeper.run("resume")
     put(a, keeper, {"new": MIB})
     a.run("wait", a.path("new"), "--copies", "1", *WAIT)
-    for device, who in (a, "keeper beta"), (keeper, "this device"):
+    for device, who in (a, "beta"), (keeper, "this computer"):
         for command in ("status",), ("why", device.path("lost")), ("why", device.dir):
             eventually(lambda d=device, c=command, w=who: f"{w} cannot fetch lost:" in d.run(*c, code=None),
                        what="the name of the file")

@@ -115,7 +115,7 @@ def a_refusal_is_no_failed_read(make):
     a, b = pair(make)
     a.run("keep", "docs", "all")
     path, = hangs.far(a, b, 1, 200_000)
-    eventually(lambda: "only on one keeper" in b.run("why", path), what="the keeper's promise")
+    eventually(lambda: "only in one full copy" in b.run("why", path), what="the keeper's promise")
     before = b.run("why", path)
     for name in "tumblerd", "clamscan":
         assert b"No route to host" in cat_as(b, name, path).stderr, name

@@ -205,7 +205,7 @@ def a_file_that_was_moved_to_another_folder_outlives_the_laptop(make):
     laptop.stop()
     eventually(lambda: not desk.connected(), what="the disconnection")
     desk.run("retire", "beta")
-    assert "by an absent device in its last days" in desk.run(*ERASE, code=3)
+    assert "by an absent computer in its last days" in desk.run(*ERASE, code=3)
     desk.run("config", "set", "folder.docs.keep_versions", "0")
     assert "in its last days" not in desk.run("status", "docs", code=None)
     desk.run("config", "set", "folder.docs.keep_free", "1000T")

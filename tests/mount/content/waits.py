@@ -96,7 +96,7 @@ def a_silent_keeper_counts_as_an_absent_one(make):
         Terminal(laptop, "wait", "docs", "--copies", "1", "--timeout", "1").finish()
         write(laptop.path("new"), os.urandom(200_000))
         laptop.run("wait", "--copies", "1", "--timeout", "1", code=TIMED_OUT, timeout=BOUND)
-        assert "too few keepers have the contents" in laptop.error
+        assert "too few full copies have the contents" in laptop.error
 
 
 @pytest.mark.slow(2)
@@ -152,7 +152,7 @@ def a_lost_upload_does_not_stop_the_backup(make):
 
     desk.start()
     nas.run("wait", "--pulled", "--timeout", str(PATIENCE), code=POINTLESS)
-    assert "2 files in \"docs\" that only a removed device had: \"draft\", \"video\"" in nas.error
+    assert "2 files in \"docs\" that only a removed computer had: \"draft\", \"video\"" in nas.error
     desk.kill()  # The wait has ended only after the thesis had arrived.
     archive = nas.home + "/backup.tar"
     assert subprocess.call(["tar", "-cf", archive, "."], cwd=nas.dir, timeout=PATIENCE) != 0
@@ -174,7 +174,7 @@ def the_last_member_names_the_lost_files(make):
     b.stop()
     a.run("retire", "beta", "--force")
     a.run("wait", "--pulled", code=4)
-    assert 'that only a removed device had: "report". No other member' in a.error, a.error
+    assert 'that only a removed computer had: "report". No other member' in a.error, a.error
     os.unlink(a.path("report"))
     eventually(lambda: a.status()["verdict_text"] == "no longer shared", what="the verdict")
 

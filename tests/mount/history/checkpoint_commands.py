@@ -149,7 +149,7 @@ def gc_on_a_removed_device_blames_no_member(make, command, state):
     b.run("resume")
     eventually(lambda: b.status()[state], what="the notice")
     text = b.run("gc", "docs", "--older-than", "0", code=3)
-    assert "this device is no longer a member" in text and "not freed" in text, text
+    assert "this computer is no longer a member" in text and "not freed" in text, text
     assert "alpha" not in text and "admin" not in text, text
     assert "not truncated" not in b.run("status", "--verbose")
 

@@ -187,7 +187,7 @@ def a_large_purge_waits_on_a_keeper(make, end):
     purge(a, "small", 0)
     later(3 * DAY)
     purge(a, "d", None)
-    eventually(lambda: "a keeper that delays" in a.run("status"))
+    eventually(lambda: "which has a full copy and delays" in a.run("status"))
     delayed = b.status()["checkpoints"]["delayed_purge"]
     if end == "revocation":
         b.run("revoke", "alpha", "--yes")
@@ -209,7 +209,7 @@ def a_large_purge_waits_on_a_keeper(make, end):
         b.run("keep", b.dir, "none", code=None)
         restart(a)
         restart(b)
-        eventually(lambda: "a keeper that delays" in a.run("status"))
+        eventually(lambda: "which has a full copy and delays" in a.run("status"))
         assert b.status()["checkpoints"]["delayed_purge"] == delayed
         later(DAY + HOUR)
         eventually(lambda: a.status()["checkpoints"]["truncated"] > 1)

@@ -44,7 +44,7 @@ def check_advice(device, *names):
         text = " ".join(device.run(command, code=None).split())
         assert "Close the file" in text and f"fuser -vm {device.dir}" in text, text
         for name in names:
-            assert f"a program on this device closes {name}" in text, text
+            assert f"a program on this computer closes {name}" in text, text
 
 
 @helper

@@ -173,7 +173,7 @@ def erases_old_versions_and_leaves_the_current_one(make):
     assert plan["versions"] == 3 and len(versions(a, "config")) == 4, plan
     assert [(kept["path"], kept["name"]) for kept in plan["kept_names"]] == [("config", "new")]
     text = a.run("purge", a.path("config"), "--yes")
-    assert "is purged on all devices" in text and "alpha: erased" in text, text
+    assert "is purged on all computers" in text and "alpha: erased" in text, text
     assert text.count("  config (") == 1 and "config (exists): 3 earlier versions" in text, text
     assert 'config keeps "new"' in text and "Current contents were not changed" in text, text
     assert versions(a, "config") == [len(current)] and read(a.path("config")) == current
@@ -864,7 +864,7 @@ def overwrites_older_history_once_the_member_has_dropped_it(make):
     drop_history_on_the_member(a, b)
     assert search.find(files_of(b))
     text = a.run("purge", a.path("file"), "--yes")
-    assert "beta has dropped" in text and "purged on all devices" in text and not a.error, text
+    assert "beta has dropped" in text and "purged on all computers" in text and not a.error, text
     check_no_traces(search, a, b)
     result = purge(a, "file")
     assert result["done"] and not result["new"] and not result["older_history"]

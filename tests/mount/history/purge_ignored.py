@@ -127,7 +127,7 @@ def names_the_deleted_ignored_files_that_it_waits_for(make):
         assert a.status()["purge"]["step"] == "ignored"
         for command in "status", "doctor":
             text = " ".join(a.run(command, code=None).split())
-            assert all(f"a program on this device closes {name}" in text for name in names), text
+            assert all(f"a program on this computer closes {name}" in text for name in names), text
     eventually(lambda: a.status()["purge"]["done"], what="the purge")
     assert not named()
 

@@ -52,7 +52,7 @@ def joins_again(make):
     b.run("resume")
     eventually(lambda: b.status()["retired"], what="the retirement")
     text = b.run("status", code=None)
-    assert "peerfs join" in text and "this device, no longer a member" in text, text
+    assert "peerfs join" in text and "this computer, no longer a member" in text, text
     assert "not truncated" not in text, text
     used = a.invite()
     make("gamma").join(used)
@@ -651,7 +651,7 @@ def conflict_with_itself(make):
     b.run("resume")
     eventually(lambda: b.status()["conflicts"], what="the conflict")
     text = b.run("conflicts")
-    assert "restore from a backup" in text and "different devices" not in text, text
+    assert "restore from a backup" in text and "different computers" not in text, text
 
 
 def open_file(make):

@@ -100,7 +100,7 @@ def the_page_asks_and_replaces_the_key(make):
     desktop, nas, paper = stolen_founder(make)
     with Server(desktop) as server, Browser() as browser:
         browser.open(server.url)
-        browser.activate("Devices")
+        browser.activate("Computers and the recovery paper")
         browser.activate("Revoke laptop")
         browser.answer("Revoke", "Yes")
         browser.answer(f"recovery paper {name_of(paper)}", "No")
@@ -203,7 +203,7 @@ def the_last_member_reaches_a_clean_status(make, count):
     nas = lose_work(make, new_files)
     text = nas.run("revoke", "laptop")
     assert f"last deletions: {nas.path('draft')} (in \"docs\").\n" in text, text
-    assert "peerfs fetch" not in text and "If you still have that device" in text, text
+    assert "peerfs fetch" not in text and "If you still have that computer" in text, text
     assert "no other members any more" in nas.run("doctor", code=None)
     restore = "peerfs restore --unreadable docs"
     assert commands(nas)[1:] == [restore]

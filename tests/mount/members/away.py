@@ -74,7 +74,7 @@ def laptop_leaves(make, protocol):
     assert await_state(nas, "mapped")["protocol"] == protocol
     eventually(lambda: note(laptop, "remote_address")
                == "nas announces the public address 11.0.0.1:27182")
-    assert "Away from home, a keeper can be reached" in laptop.run("status")
+    assert "Away from home, a full copy can be reached" in laptop.run("status")
     contents = os.urandom(300000)
     write(nas.path("file"), contents)
     eventually(lambda: os.stat(laptop.path("file")).st_size == len(contents))

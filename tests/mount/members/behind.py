@@ -46,9 +46,9 @@ def peers_and_the_page_show_who_is_behind(make):
     desk.run("keep", "docs", "all")
     write(ann.path("large"), os.urandom(300_000))
     eventually(lambda: listing(ann) == [
-        "Computers without a person's name", "  ann, admin, this device",
+        "Computers without a person's name", "  ann, admin, this computer",
         "bob", f"  pad, writer, connected; {ALL}",
-        "cat", f"  desk, writer, keeper, connected; {ALL}", f"  mac, writer, connected; {ALL}"])
+        "cat", f"  desk, writer, full copy, connected; {ALL}", f"  mac, writer, connected; {ALL}"])
 
     # The mac meets only the desk, which tells ann later.
     ann.go_offline()
@@ -57,19 +57,19 @@ def peers_and_the_page_show_who_is_behind(make):
     same(desk, mac)
     mac.run("keep", "docs", "all")  # A keeper confirms at once what it has.
     desk.run("wait", "docs", "--copies", "1")
-    eventually(lambda: ", keeper, connected; " + ALL in listing(desk)[-1], what="the promise")
+    eventually(lambda: ", full copy, connected; " + ALL in listing(desk)[-1], what="the promise")
     mac.stop()
     ann.run("resume")
     eventually(lambda: listing(ann)[3::3] == [
         "  pad, writer, not connected, last seen; behind: it has not confirmed all changes; "
-        + UNSENT, f"  mac, writer, keeper, not connected, last seen; {ALL}; {UNSENT}"])
+        + UNSENT, f"  mac, writer, full copy, not connected, last seen; {ALL}; {UNSENT}"])
     told = member(ann, "mac")
     assert told["last_contact_ms"] > told["last_seen_ms"]
 
     with Server(ann) as server, Browser() as browser:
         browser.resize(PHONE, 800)
         browser.open(server.url)
-        browser.activate("Devices: computers and the recovery paper")
+        browser.activate("Computers and the recovery paper")
         shows(browser, ".group > h2", ["bob", "cat", "Recovery", "Connections"])
         shows(browser, ".computer .badge.warning", ["behind"])
         browser.wait_for("Has all changes known here. It may have work that it has not sent.")

@@ -152,7 +152,7 @@ def commands_explain_a_missing_path(make):
     south.run("join", invitation, south.dir, code=TIMED_OUT)
     assert "needs a running helper with a public address" in south.error
     lines = [line.strip() for line in south.error.splitlines()]
-    assert "Run on each device: peerfs config set device.dht yes" in lines[:5]
+    assert "Run on each computer: peerfs config set device.dht yes" in lines[:5]
     assert '"Away from home" at both ends' in lines[2] and max(map(len, lines[1:7])) <= 100
     joining.expect(f"Run there: peerfs peers add {SERVER}:27182")
     north.run("peers", "add", SERVER)
@@ -188,6 +188,6 @@ def public_writer_waits_to_be_dialled(make):
     """Its own dials fail at once, which does not mean that the inviter is offline."""
     team = Team(make)
     joining = Terminal(team.server, "join", team.admin.invite(), team.server.dir)
-    joining.answer("").expect("Waiting for the inviting device")
+    joining.answer("").expect("Waiting for the inviting computer")
     team.admin.run("peers", "add", SERVER)
     joining.accept_defaults().finish()

@@ -241,7 +241,7 @@ def the_page_shows_and_changes_the_date(make):
     ann, cat = office(make, "--until", "2099-03-30")
     with Server(ann) as server, Browser() as browser:
         browser.open(server.url)
-        browser.activate("Devices")
+        browser.activate("Computers and the recovery paper")
         browser.wait_for("until 2099-03-30")
         browser.activate("cat")
         browser.activate("End date")

@@ -145,7 +145,7 @@ def a_purge_names_each_folder_that_it_has_not_reached(make):
     def purge(device, *path):
         os.unlink(device.path(*path))
         text = said(device, "purge", device.path(*path), "--yes", code=PARTLY)
-        assert 'has not reached "job-shared"' in text and "on all devices" not in text
+        assert 'has not reached "job-shared"' in text and "on all computers" not in text
         return text
 
     eventually(lambda: bob.status()["role"] == "admin" and read(bob.path("job/elsewhere")))

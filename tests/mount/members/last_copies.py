@@ -48,7 +48,7 @@ def a_removal_and_status_name_the_files(make, command):
     c = make("gamma")
     c.join(a.invite())
     eventually(lambda: a.connected() == 2, what="the third device")
-    words = "Not readable here: absent.", "invite that device again", "peerfs fetch docs"
+    words = "Not readable here: absent.", "invite that computer again", "peerfs fetch docs"
     text = a.run(*command.split(), "beta")
     assert all(part in text for part in (words[0], words[2], "peerfs status docs")), text
     eventually(lambda: all(part in a.run("status") for part in words), what="the file's name")

@@ -342,7 +342,7 @@ def both_sides_of_an_offer_are_worded_plainly(make):
     assert "The offer waits for laptop. To accept it, run there: peerfs join --offer pics" in text
     assert "note:    desktop offers the folder" in laptop.run("status")
     desktop.run("wait", "pics", "--copies", "1", code=4)
-    assert 'no device has accepted the offer of "pics" yet' in desktop.error
+    assert 'no computer has accepted the offer of "pics" yet' in desktop.error
 
 
 def own_computers_know_each_other_through_a_confirmed_one(make):
@@ -536,7 +536,7 @@ def a_name_cannot_leave_the_directory(make):
         listener.settimeout(PATIENCE)
         threading.Thread(target=answer, args=[listener], daemon=True).start()
         nas.run("daemon", "hook", "offers")
-    assert obstacles == ["its name is not valid on this device"] * len(names)
+    assert obstacles == ["its name is not valid on this computer"] * len(names)
     assert "join" not in methods and not os.listdir(nas.dir)
 
 

@@ -75,11 +75,11 @@ def the_plan_says_whose_paper_owns_the_folder(make):
         return Terminal(desk, "create", name, f"{desk.dir}-{name}", *options)
 
     run = plan("pics")
-    assert f"is your recovery paper {key}" in run.plan() and "0.5.0" not in run.plan()
+    assert f"uses your recovery paper {key}" in run.plan() and "0.5.0" not in run.plan()
     assert run.answer("").finish().count("[Y/n]") == 1
-    plan("none").change("owner key").answer("").finish()
+    plan("none").change("Recovery").answer("").finish()
     run = plan("team", "--to", "ann")
-    assert "is not your recovery paper" in run.plan()
+    assert "does not use your recovery paper" in run.plan()
     run.change("no recovery paper of its own").answer("").expect("to cancel: ")
     own = re.search(r'(sheet-\w+) is now the owner key of "team"',
                     run.type(recovery_words(run.text) + "\n").finish())[1]

@@ -227,7 +227,7 @@ def each_device_replaces_a_lost_key(make):
     assert f"--trust {desk.status()['owner_key']['id'][:16]}" in advice
     problem = expect_problem(nas, "other_owner_key", notifications=False)
     assert problem["text"] == (f"desk trusts the owner key {name_of(paper)}, "
-                               f"and this device trusts {name_of(lost)}")
+                               f"and this computer trusts {name_of(lost)}")
     assert f"ID {desk.status()['owner_key']['id'][:16]}," in problem["fixes"][0]["text"]
     # The device that has replaced the key must not advise going back to the lost one.
     [fix] = expect_problem(desk, "other_owner_key", notifications=False)["fixes"]

@@ -58,7 +58,7 @@ def the_original_leaves_only_by_force_and_alone(make):
     laptop.start()
     sync(desk, laptop)
     laptop.run("leave", "docs", code=REFUSED)
-    assert "another machine uses this device's key" in laptop.error
+    assert "another machine uses this computer's key" in laptop.error
     laptop.run("leave", "docs", "--force")
     laptop.stop()
     swap(laptop, other)

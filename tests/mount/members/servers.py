@@ -94,7 +94,7 @@ def replace_the_keeper(make, address):
 
     def check():
         north.run("evict", north.path("f"), code=13)
-        assert "keeper was replaced" in north.error and read(north.path("f")) == data
+        assert "full copy was replaced" in north.error and read(north.path("f")) == data
         north.run("wait", "docs", "--copies", "1", "--timeout", "0", code=7)
         assert north.json("why", north.path("f"))["copies"] == 0
         assert member(north, "vps")["replaced"] and "silent_keeper" in problem_ids(north)

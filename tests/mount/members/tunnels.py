@@ -131,7 +131,7 @@ def causes(make):
     for state, text, is_alarm in (
             (fake_reach.NO_RECORD, "no answer in the DHT", False),
             (fake_reach.BOTH_SYMMETRIC, "both networks have a symmetric NAT", True),
-            (fake_reach.WRONG_CLOCK, "the clock of one of the two devices is wrong", True)):
+            (fake_reach.WRONG_CLOCK, "the clock of one of the two computers is wrong", True)):
         reach.script(state)
         eventually(lambda: notes(laptop) == [f"cannot reach nas: {text}"])
         eventually(lambda: text in nas.run("peers"))
@@ -144,7 +144,7 @@ def causes(make):
     reach.script(fake_reach.NO_RECORD, step=fake_reach.WRITE)
     assert "none stores a record" in examine(laptop)["dht_blocked"]["text"]
     reach.script(fake_reach.NO_RECORD)
-    assert "see this device at 11.0.0.1" in laptop.run("doctor", code=None)
+    assert "see this computer at 11.0.0.1" in laptop.run("doctor", code=None)
     turn("no", laptop)
     eventually(lambda: not reach[laptop].connection)
     assert "DHT nodes" not in laptop.run("doctor", code=None)

@@ -46,7 +46,7 @@ def other_version_is_named(make):
     rogue = Rogue(make, a)
     assert rogue.does("version", 3) and rogue.does("version", 3)
     assert seen(a, rogue)["other_wire_version"] == 3
-    assert "protocol version 3, and this device uses version 2" in a.run("peers")
+    assert "protocol version 3, and this computer uses version 2" in a.run("peers")
     assert a.log_text().count(f'cannot connect with "{rogue.name}"') == 1
     assert rogue.does("unknown", 1, 1)
     assert seen(a, rogue)["other_wire_version"] == 0
@@ -60,12 +60,12 @@ def join_names_another_version(make):
     a.stop()
     with rogue.meanwhile("answer", 1):
         b.run("join", invitation, b.dir, code=12)
-    assert "the relay uses protocol version 1" in b.error and "on that device" in b.error
+    assert "the relay uses protocol version 1" in b.error and "on that computer" in b.error
     rogue.known[1] = os.path.join(a.home, "data", "device.key")
     with rogue.meanwhile("answer", 3):
         b.run("join", invitation, b.dir, "--wait", code=12)
-    assert ("the inviting device uses protocol version 3, and this device uses version 2. Upgrade "
-            "peerfs on this device.") in b.error, b.error
+    assert ("the inviting computer uses protocol version 3, and this computer uses version 2. Upgrade "
+            "peerfs on this computer.") in b.error, b.error
     assert not b.json("status")["folders"]
 
 

@@ -50,7 +50,7 @@ def roles_change(make):
     assert "no longer an admin" in late.error
     eventually(lambda: may_write(b), what="the right to write")
     assert roles(b) == {"alpha": "reader", "beta": "admin"} and not may_write(a)
-    assert "admin   beta (this device)" in b.run("devices")
+    assert "admin   beta (this computer)" in b.run("devices")
     same(a, b)
 
 
@@ -96,7 +96,7 @@ def in_several_folders(make):
     a.run("role", "beta", "reader", code=2)
     twin.join(a.invite())
     a.run("retire", "beta", code=2)
-    assert "several devices" in a.error
+    assert "several computers" in a.error
     said = a.run("retire", b.json("status")["device"][:8], code=3)
     assert "no longer a member of docs" in said and 'only an admin of "his"' in said, said
     eventually(lambda: b.status()["role"] == "none", what="the news")

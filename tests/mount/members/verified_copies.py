@@ -134,7 +134,7 @@ def role_says_how_to_get_a_full_copy_back(make):
     share(laptop, nas)
     assert "keeper" not in laptop.run("role", "nas", "writer")
     said = laptop.run("role", "nas", "reader")
-    assert "no longer a keeper" in said and "only copy" not in said
+    assert "no longer keeps a full copy" in said and "only copy" not in said
     assert "keeper" not in laptop.run("role", "nas", "reader")
     laptop.run("role", "nas", "writer")
     nas.run(*said.split("run on it: peerfs ")[1].split())

@@ -41,7 +41,7 @@ def a_keeper_leaves_after_one_question(make):
     assert "without an admin computer" in refusal and desk.status()["keeps"]
 
     leaving = Terminal(lap, "leave", "docs")
-    assert leaving.question().endswith("[y/N] ") and "lost if that device fails" in leaving.text
+    assert leaving.question().endswith("[y/N] ") and "lost if that computer fails" in leaving.text
     leaving.answer("").finish(1)
     assert lap.status()["keeps"] and mounted(lap.dir)
 
@@ -137,7 +137,7 @@ def the_page_frees_space_and_leaves(make):
         browser.activate("Store on demand")
         browser.activate("Stop keeping")
         browser.wait_for("No space has been freed yet", "dialog")
-        assert "on this device" not in browser.texts("dialog[open]")[0]
+        assert "on this computer" not in browser.texts("dialog[open]")[0]
         browser.activate("Not now")
         browser.wait_for("Choose files")
         look(browser, "on-demand")
@@ -148,6 +148,6 @@ def the_page_frees_space_and_leaves(make):
         browser.wait_for("Give up this full copy", ".question")
         look(browser, "leaving")
         browser.answer("Give up this full copy", "Yes")
-        browser.wait_for(f"{aside(lap)} is still on this device", "dialog .problem")
+        browser.wait_for(f"{aside(lap)} is still on this computer", "dialog .problem")
         look(browser, "left")
     assert not mounted(lap.dir) and read(lap.path("letter")) == read(desk.path("letter")) == LETTER

@@ -338,7 +338,7 @@ def refused(make):
     assert "device.key" in a.error and not os.path.exists(a.home + "/data/device.key")
     b = make("beta")
     b.run("export", store_of(a), b.home + "/out", code=9)
-    assert "another device" in b.error
+    assert "another computer" in b.error
 
 
 def elsewhere(make):
@@ -350,8 +350,8 @@ def elsewhere(make):
     eventually(lambda: same_names() and b.settled() and a.settled(), what="the names")
     stop(b)
     out = b.run("fsck", "docs")
-    assert ", 1 partly or only on other devices" in out, out
+    assert ", 1 partly or only on other computers" in out, out
     b.run("export", "docs", b.home + "/out", code=3)
-    assert os.listdir(b.home + "/out") == ["here"] and "not on this device" in b.error
+    assert os.listdir(b.home + "/out") == ["here"] and "not on this computer" in b.error
     b.start()
     same(a, b)

@@ -237,7 +237,7 @@ def no_key_without_a_flush(make):
     os.unlink(a.home + "/data/device.key")
     fail_flushes(a.home + "/data")
     a.run("init", code=1)
-    assert "cannot create the device key" in a.error
+    assert "cannot create the computer's key" in a.error
 
 
 def no_configuration_without_a_flush(make):

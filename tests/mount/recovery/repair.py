@@ -687,7 +687,7 @@ def lost_contents_and_unopened_folders_fail_a_scrub(make):
     assert "fetching" not in said and "peerfs scrub docs" in said
     stop(a)
     said = a.run("fsck", "docs", "--repair", code=3)
-    assert "0 partly or only on other devices, 1 damaged" in said
+    assert "0 partly or only on other computers, 1 damaged" in said
     os.unlink(store_of(a) + "/local.db")
     a.run("daemon", "start")
     assert "fsck docs --repair" in a.error

@@ -118,7 +118,7 @@ def a_silent_keeper_needs_force(make):
     os.symlink(str(8 * 86400), shift)
     imitate(a, clock=shift).start()
     a.run("evict", a.path("photo"), code=13)
-    assert "silent for seven days" in a.error and "--force" not in a.error
+    assert "unreachable for seven days" in a.error and "--force" not in a.error
     assert read(a.path("photo")) == files["photo"]
     assert a.json("du", a.path("photo"))["copies"] == 0
     assert a.json("evict", "--force", a.path("photo"))["local"] == 0
@@ -181,7 +181,7 @@ def lose_the_third_version(make, by_rename=False, role="writer", rejoins=False):
 def a_restore_skips_no_version_of_an_absent_keeper(make, by_rename):
     desk, nas, second = lose_the_third_version(make, by_rename)
     assert "returned 0 files" in desk.run("restore", "--unreadable", "docs", code=3)
-    assert "the keeper nas" in desk.error
+    assert "the full copy on nas" in desk.error
     nas.start()
     meet(desk, nas)
     desk.run("restore", "--unreadable", "docs")

@@ -72,13 +72,13 @@ def contents_are_unconfirmed_while_the_keeper_is_off(make):
     eventually(lambda: b.status()["connected"] == 1, what="the disconnection")
     b.run("restore", b.path("trip"), code=3)
     assert "3 restored files are not confirmed" in b.error and "connect alpha" in b.error
-    assert "not on this device, and no keeper has confirmed them" in b.run("status", code=None)
+    assert "not on this computer, and no full copy has confirmed them" in b.run("status", code=None)
     b.run("wait", "--pushed")
     b.run("wait", "--ready", "--timeout", "1s", code=7)
     eventually(lambda: b.status()["ready"]["text"].startswith("3 files not confirmed"))
     a.start()
     b.run("wait", "--ready", b.path("trip"))
-    assert "no keeper" not in b.run("status")
+    assert "no full copy" not in b.run("status")
     assert {name: read(b.path(name)) for name in PHOTOS} == PHOTOS
 
 
@@ -98,7 +98,7 @@ def a_file_that_the_keeper_has_erased_stays_removed(make):
     sync(b, a)
     erase_history(a)
     b.run("restore", b.path("trip/1.jpg"), code=3)
-    assert "no keeper has them" in b.error and not os.path.exists(b.path("trip/1.jpg"))
+    assert "no full copy has them" in b.error and not os.path.exists(b.path("trip/1.jpg"))
 
 
 def the_keeper_erases_the_contents_before_it_hears_of_the_restore(make):
@@ -111,7 +111,7 @@ def the_keeper_erases_the_contents_before_it_hears_of_the_restore(make):
     b.run("restore", b.path("trip"), code=3)
     b.run("resume")
     b.run("wait", "--ready", code=4)
-    assert "3 files not confirmed: no keeper has the contents" in b.error
+    assert "3 files not confirmed: no full copy has the contents" in b.error
     assert "trip/" in b.run("status", code=None)
     b.run("restore", b.path("trip"), "--at", "now", code=3)
     assert "not confirmed, because alpha no longer has them" in b.error

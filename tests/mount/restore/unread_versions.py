@@ -52,7 +52,7 @@ def lose_an_edit(desk, lap, *others):
 
 @helper
 def await_failed_download(desk):
-    eventually(lambda: any("this device" in p["text"] and "cannot fetch" in p["text"]
+    eventually(lambda: any("this computer" in p["text"] and "cannot fetch" in p["text"]
                            for p in desk.status()["problems"]), what="the failed download")
 
 

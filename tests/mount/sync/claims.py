@@ -170,7 +170,7 @@ def waiting_job_names_the_holder(make):
     job = hold(a, "f")
     near, far = (start(d, "claim", d.path("f"), *PATIENT, "--", "true", stderr=subprocess.PIPE,
                        text=True) for d in (a, b))
-    assert "waiting: another command on this device" in near.stderr.readline()
+    assert "waiting: another command on this computer" in near.stderr.readline()
     line = far.stderr.readline()
     assert "waiting: " in line and "on alpha" in line and f"release --force {b.path('f')}" in line
     job.stdin.close()
@@ -207,10 +207,10 @@ def output_that_cannot_leave_is_named(make):
     write(a.path("earlier"), os.urandom(1 << 20))
     same(a, b)
     a.run("claim", a.path("lock"), "--", "sh", "-c", 'head -c 1M /dev/urandom >"$0"', a.path("out"))
-    assert a.error.endswith("may be only on this device: out\n"), a.error
+    assert a.error.endswith("may be only on this computer: out\n"), a.error
     a.run("claim", a.path("earlier"))
     a.run("release", a.path("earlier"))
-    assert a.error.endswith("may be only on this device: earlier\n"), a.error
+    assert a.error.endswith("may be only on this computer: earlier\n"), a.error
     job = hold(a, "lock", stderr=subprocess.PIPE)
     pause(a)
     assert b"the release has yet to reach beta" in job.communicate(timeout=PATIENCE)[1]
@@ -290,7 +290,7 @@ def forced_release_and_former_members(make):
     with Follower(b, "events", "--json") as events:
         events.wait("watching")
         a.run("release", "--force", a.path("f"))
-        assert events.wait("claim")["text"] == "f: the claim of this device was released by alpha"
+        assert events.wait("claim")["text"] == "f: the claim of this computer was released by alpha"
     assert is_writable(a.path("f")) and "alpha has released" in b.run("status")
     b.run("claim", b.path("f"))
     eventually(lambda: not is_writable(a.path("f")))

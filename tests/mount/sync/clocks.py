@@ -65,7 +65,7 @@ def a_jump_that_a_peer_contradicts(make):
             eventually(lambda d=device, s=shift: clocks(d) == {"beta": s}, what="the notice")
         assert "the clock of beta is" in a.run("status", code=None)
         told = b.run("status", code=None)
-        assert "the clock of this device is" in told and text in told, told
+        assert "the clock of this computer is" in told and text in told, told
         write(b.path("f"), text.encode())
         os.utime(b.path("f"))
         same(a, b)

@@ -135,9 +135,9 @@ def stuck_and_held_paths_are_named(make):
     s, cat = share_with_team(make, files)
     nas, fred = s.owner, s.guest
     put(s.theirs(), {"main.o": b"his", "results.h5": b"his"})
-    assert "1 path is held back from the people who invited you: results.h5." in \
+    assert "1 path is not shared with the people who invited you: results.h5." in \
         ready_warnings(fred)
-    eventually(lambda: "it is held back" in fred.run("why", s.theirs("main.o")))
+    eventually(lambda: "it stays on this side" in fred.run("why", s.theirs("main.o")))
     assert "main.o" not in fred.run("status") and fred.status()["verdict"] != "guest_held"
 
     with open(s.ours("both"), "ab"):

@@ -73,7 +73,7 @@ def a_longer_form_of_an_ignored_name_stays_here(make):
              "mv keys.yml keys.ymlAb12Cd.bck; cp keys.ymlAb12Cd.bck keys.yml;"
              "rm keys.ymlAb12Cd.bck; cp keys.yml keys.yml.save")
     a.run("daemon", "restart")
-    assert "2 backups of ignored files stay on this device" in note(a)
+    assert "2 backups of ignored files stay on this computer" in note(a)
     assert "ignore apply" not in a.run("status") + a.run("why", a.path("keys.yml.old"))
     a.run("ignore", "apply", a.dir, "--yes")
     assert not has_leaked(a, b)
@@ -310,7 +310,7 @@ def a_shared_exception_shares_no_personal_file(make):
     arrives(ann, RULES, b"!.env\n!blog/**\n")
     assert stays_here(ann, ".env") and stays_here(ann, "blog/.envrc")
     assert ann.json("why", ann.path(".env"))["personal"]["versions"] == 1
-    assert "2 personal files stay on this device despite a shared ! line: .env" in note(ann)
+    assert "2 personal files stay on this computer despite a shared ! line: .env" in note(ann)
     assert "peerfs ignore apply " + ann.path(".env") in ann.run("status", code=None)
     for path in ann.dir, ann.path("blog"):
         ann.run("ignore", "apply", path, "--yes")

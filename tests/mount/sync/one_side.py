@@ -482,7 +482,7 @@ def whole_directory_needs_all_versions(make):
     b.run("resume")
     eventually(lambda: os.path.getsize(b.path("d", "alpha")) == 200000 and b.settled())
     b.run("pause")
-    refuses(b, "d", "theirs", "no connected device has")
+    refuses(b, "d", "theirs", "no connected computer has")
 
 
 @pytest.mark.slow(5)

@@ -604,7 +604,7 @@ def wait_takes_a_personal_file(make):
     print_paper(ann)
     ann.run(*wait, "1")
     ann.run(*wait, "2", code=4)
-    assert "too few other keepers" in ann.error
+    assert "too few other full copies" in ann.error
 
     bob.stop()
     write(ann.path("app/.env"), KEY)

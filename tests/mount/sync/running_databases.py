@@ -203,7 +203,7 @@ def why_names_the_newest_complete_state(make):
     assert "older_version_command" not in b.json("why", b.path("db"))
     a.stop()
     eventually(lambda: not b.connected())
-    assert "an older complete state is on this device" in b.run("why", b.path("db"))
+    assert "an older complete state is on this computer" in b.run("why", b.path("db"))
     restore_as_advised(b, b.home + "-copy")
     assert tree(b.home + "-copy/db") == complete
 

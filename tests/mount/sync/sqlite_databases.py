@@ -478,14 +478,15 @@ def unpublished_commits_are_reported(make):
     a, b = started(make, "wal")
     write(a.path("app.db-wal"), os.urandom(5000))
     eventually(lambda: states(a) == {"app.db": "stuck"}, what="the attempt at an image")
-    assert "the latest SQLite commits in app.db are only on this device" in a.run("status", "docs",
-                                                                                  code=None)
+    assert "the latest SQLite commits in app.db are only on this computer" in a.run(
+        "status", "docs", code=None)
     why = a.json("why", a.path("app.db"))
     assert not why["pushed"] and why["only_here"]["files"] == 1
     assert [block["what"] for block in why["blocks"]] == ["database stuck"]
     for command in ("wait", "--pushed"), ("wait", a.path("app.db"), "--pushed"), ("leave", "docs"):
         a.run(*command, code=None, typed="docs\n")
-        assert a.code and "app.db may have commits that are only on this device" in a.error, a.error
+        assert a.code and "app.db may have commits that are only on this computer" in a.error, \
+            a.error
     a.run("why", a.path("app.db-wal"), code=4)
     assert "is a SQLite journal file" in a.error
     os.rename(a.path("app.db"), a.path("new.db"))

@@ -157,7 +157,8 @@ def two_saves_are_called_edited_twice(make):
     assert {path: "edited twice" in announced[path] for path in paths} == expected
     for device in a, b:
         text = device.run("conflicts")
-        assert text.count(": edited twice, on different devices\n") == sum(expected.values()), text
+        assert text.count(": edited twice, on different computers\n") == sum(expected.values()), \
+            text
         assert expected == {c["path"][1:]: c.get("edited_twice", False)
                             for c in device.json("conflicts")["conflicts"]}
 
@@ -277,7 +278,7 @@ def a_side_that_changes_is_refused(make):
     a.run("claim", a.path("rename"))
     eventually(lambda: b.json("claims")["claims"], what="the claim")
     b.run("resolve", b.path("rename"), "--merge", code=8)
-    assert "another device has claimed it" in b.error
+    assert "another computer has claimed it" in b.error
     for name, save in SAVES.items():
         copy = a.path(*copies(a, name))
         versions = ask(a, path=copy)["versions"]

@@ -70,7 +70,7 @@ def equal_contents_saved_after_the_other_file_arrived(make):
         file.write(b"same")
     eventually(lambda: [read(a.path(name)) for name in os.listdir(a.dir)] == [b"same"] * 2,
                what="both files")
-    assert "two devices each put a file under the same name" in a.run("conflicts")
+    assert "two computers each put a file under the same name" in a.run("conflicts")
 
 
 def copies(device):
@@ -604,7 +604,7 @@ def a_reader(make):
     assert conflicts(third) == conflicts(a)
     third.run("resolve", third.path("f.txt"), "--keep", "both", code=9)
     third.run("resolve", third.path("f.txt"), "--keep", "mine", code=8)
-    assert "no version is from this device" in third.error
+    assert "no version is from this computer" in third.error
     a.run("resolve", a.path("f.txt"), "--keep", "mine")
     eventually(lambda: not conflicts(third), what="the end of it")
     same(a, b, third)

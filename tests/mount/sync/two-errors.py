@@ -86,7 +86,7 @@ def packets_to_the_inviter_are_dropped(make):
     joining = Terminal(b, "join", a.invite(), b.dir).answer("")
     joining.process.wait(18)  # the full wait is 20 s
     text = joining.finish(7)
-    assert text.index("Waiting for the inviting device") < text.index("no answer")
+    assert text.index("Waiting for the inviting computer") < text.index("no answer")
     nothing_left(b)
 
 
@@ -341,7 +341,7 @@ def another_key(make):
     a.run("daemon", "start")
     status = a.json("status")
     assert not status["folders"] and status["folders_unopened"] == 1, status
-    assert "another device key" in a.run("status")
+    assert "another computer's key" in a.run("status")
     assert "another device key" in read(a.log).decode()
 
 

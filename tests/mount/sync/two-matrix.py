@@ -36,10 +36,10 @@ SECONDS = 240 if FULL else 120
 # What peerfs conflicts says of each kind.
 WHAT = {"edited twice": "content", "two entries of one name": "name", "conflict copy": "copy",
         "renamed twice": "renamed twice",
-        "removed on one device and edited on another, so it was kept": "kept: edited while deleted",
+        "removed on one computer and edited on another, so it was kept": "kept: edited while deleted",
         "a move that would make a loop": "move skipped",
-        "edited on one device while another gave its name to a different file": "renamed while edited",
-        "moved on one device while another deleted it with its files": "emptied",
+        "edited on one computer while another gave its name to a different file": "renamed while edited",
+        "moved on one computer while another deleted it with its files": "emptied",
         "two directories got the same name, so their files are mixed": "joined",
         "folder removed while it was filled": "kept: has survivors"}
 

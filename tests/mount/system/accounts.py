@@ -68,7 +68,7 @@ def root_acts_as_the_owner(make, variable):
     assert as_root("init", HOME="/root", PEERFS_HOME="/run/own").returncode == 0
     for option in "--rebuild", "--repair":
         result = as_root("fsck", store, option, PEERFS_HOME="/run/own", TMPDIR="/run")
-        assert "belongs to another device" in result.stderr, result
+        assert "belongs to another computer" in result.stderr, result
     daemon = subprocess.run([shutil.which("peerfsd", path=machine.PATH)], env=environ, text=True,
                             stderr=subprocess.PIPE, timeout=PATIENCE, check=False)
     assert daemon.returncode == 9 and f"belongs to user {user.uid}" in daemon.stderr, daemon

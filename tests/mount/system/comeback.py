@@ -184,7 +184,7 @@ def nested(make):
     a.run("umount", "inner")
     a.run("config", "set", "folder.inner.mount", a.path("inner"))  # as 0.2.0 allowed
     a.run("mount", "inner", a.path("inner"))
-    assert "A rename on another device can unmount it" in a.error, a.error
+    assert "A rename on another computer can unmount it" in a.error, a.error
     write(a.path("inner/f"), b"text")
     a.run("daemon", "stop")
     assert not a.error and os.listdir(a.dir) == []

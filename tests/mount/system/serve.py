@@ -86,7 +86,7 @@ def it_keeps_and_mounts_when_it_can(make):
 def an_interrupted_first_start_is_completed(make):
     a, box = invited(make)
     a.stop()
-    box.launch(until="waiting for the inviting device")
+    box.launch(until="waiting for the inviting computer")
     eventually(lambda: box.json("daemon", "status")["folders"], what="the waiting join")
     box.run("serve", "--check", code=1)
     box.terminate()

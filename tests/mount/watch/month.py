@@ -199,8 +199,9 @@ def accident_text(day):
 
 # The laptop says each of these once on its trip, and may repeat them together after a week.
 UNSENT = r"[a-z, ]+: \d+ files? \(.*\) (is|are) only on this computer\. Run: peerfs status"
-SILENCE = (r"code, docs, pics: the keepers desktop and nas have not been reachable for a week or "
-           r"more; files were last confirmed by desktop.* and nas .*at .*\. Run: peerfs status")
+SILENCE = (r"code, docs, pics: the full copies on desktop and nas have not been reachable for a "
+           r"week or more; files were last confirmed by desktop.* and nas .*at .*\. "
+           r"Run: peerfs status")
 
 
 def check(shown, accident_days):

@@ -21,7 +21,8 @@ FOLDERS = ["docs", "pics", "code", "notes", "music"]
 ALL = ", ".join(sorted(FOLDERS))
 TIME = r"(today|yesterday|on \d{4}-\d\d-\d\d) at \d\d:\d\d"
 CONFIRMED = rf"last confirmed by desk( {TIME})? and nas {TIME}"
-ALARMING = "no keeper has|no other keeper|only on this|not safe|peerfs retire|revoke|--unreadable"
+ALARMING = ("no full copy has|no other full copy|only on this|not safe|peerfs retire|revoke|"
+            "--unreadable")
 DOCTOR = ("doctor", "--timeout", str(PATIENCE))
 
 
@@ -85,13 +86,13 @@ def five_folders_at_home_and_away(make):
     leave_home(laptop, desk, nas)
     status, doctor = screen(laptop, "status"), screen(laptop, *DOCTOR, code=4)
     assert re.findall(r"(\w+): offline", status) == sorted(FOLDERS)
-    assert re.search(f"last contact {TIME} Keepers had every file", status)
+    assert re.search(f"last contact {TIME} The full copies had every file", status)
     assert status.count("warning:") == doctor.count("warning:") == 1
     assert "is not connected" not in doctor and "peerfs help retire" in status
     desktop = notifications.Desktop(laptop)
     with desktop.login():
         notification = desktop.wait(1)
-    assert notification.startswith(ALL + ": the keepers") and "\n" not in notification
+    assert notification.startswith(ALL + ": the full copies on") and "\n" not in notification
     assert set(desktop.records()) == {name + "/silent_keeper" for name in FOLDERS}
     for text in status, doctor, notification:
         assert re.search(CONFIRMED, text) and not re.search(ALARMING, text), text
@@ -153,7 +154,7 @@ def retiring_a_keeper_leaves_the_copy_of_another(make):
 def a_deferred_eviction_is_named(make):
     laptop, nas = pair(make)
     nas.run("keep", "docs", "all")
-    photo, waits = laptop.path("photo"), "waiting to be evicted until a keeper has verified"
+    photo, waits = laptop.path("photo"), "waiting to be evicted until another computer has verified"
     write(photo, os.urandom(100_000))
     laptop.await_keeper()
     laptop.run("wait", "--copies", "1")
@@ -171,7 +172,7 @@ def a_deferred_eviction_is_named(make):
 def an_eviction_that_waits_for_a_receipt_is_named(make):
     laptop, nas = pair(make)
     nas.run("keep", "docs", "all")
-    photo, waits = laptop.path("photo"), "waiting for a keeper to verify its copy"
+    photo, waits = laptop.path("photo"), "waiting for another computer to verify its full copy"
     write(photo, os.urandom(2 << 20))
     laptop.await_keeper()
     laptop.run("wait", "--copies", "1")

@@ -95,7 +95,8 @@ def a_pin_must_fit(make):
         eventually(lambda: os.path.getsize(laptop.path("note")) == MIB)
         nas.stop()
         laptop.run("pin", laptop.path("film"), code=11)
-        assert re.search(r"needs 60.0 MiB, and this disk has room for [23]\d\.\d MiB", laptop.error)
+        assert re.search(r"needs 60.0 MiB, and this disk has free space for [23]\d\.\d MiB",
+                         laptop.error)
         laptop.run("pin", laptop.path("trip"))
         laptop.run("pin", laptop.path("work"), code=11)
         assert "beside the other pins" in laptop.error

@@ -103,9 +103,9 @@ def all_outputs_agree(make, prepare, is_unsent):
     else:
         laptop.run(*WAIT_READY)
     laptop.run("wait", code=TIMED_OUT if is_unsent else 0)
-    assert ("only on this device: video" in laptop.error) == is_unsent
+    assert ("only on this computer: video" in laptop.error) == is_unsent
     laptop.run("daemon", "stop")
-    assert ("only on this device: video" in laptop.error) == is_unsent
+    assert ("only on this computer: video" in laptop.error) == is_unsent
 
 
 @pytest.mark.slow(3)

@@ -98,7 +98,7 @@ def mass_changes(make):
         assert alert["name"] == "beta" and 1000 <= alert["files"] <= FILES + 1
         assert alert["commands"] == ["peerfs accept beta docs", "peerfs reject beta docs"]
         assert holder.wait("alert")["condition"] == "held"
-        author.expect("gamma holds back changes of this device")
+        author.expect("gamma holds back changes of this computer")
         same(a, b)
         c.run("accept", "beta")
         assert holder.wait("alert_ended")["condition"] == "held"

@@ -123,7 +123,7 @@ def muted_kinds(make):
         a.run("revoke", "beta", "--yes")
         eventually(lambda: not desktop.records(), what="an assessment after the revocation")
         b.run("config", "set", "device.mute", "conflicts")
-        assert desktop.wait(1) == "docs: alpha has revoked this device. Run: peerfs status"
+        assert desktop.wait(1) == "docs: alpha has revoked this computer. Run: peerfs status"
 
 
 def mail_and_push(make):
@@ -154,5 +154,6 @@ def mail_and_push(make):
                 Follower(a, *words, script(a, "by-push", push)):
             eventually(lambda: posts and read(a.home + "/mail.sent"), what="both messages")
     (title, body), = posts
-    assert title == "peerfs: 1 problem" and body.startswith(f"docs: the keeper {HOSTILE} has not")
+    assert title == "peerfs: 1 problem"
+    assert body.startswith(f"docs: the full copy on {HOSTILE} has not")
     assert read(a.home + "/mail.sent").decode() == f"{title}\n{body}\n"

@@ -264,7 +264,7 @@ def five_folders_and_four_computers(make):
         browser.activate("Done")
         assert [name for name, role in roles_of(desktop, "studio").items()
                 if role == "none"] == ["Taxes"]
-        go(browser, "Devices", "Revoke laptop")
+        go(browser, "Computers and the recovery paper", "Revoke laptop")
         browser.wait_for("Revoke", ".question")
         see(browser, "lost-or-stolen")
         question, _ = browser.answer('Revoke "laptop"', "Yes")
@@ -386,7 +386,7 @@ def a_new_user_and_a_reader(make):
             shows(browser, ".settings button",
                   ["Pause", "Cache size", "Length of the history", "Rate limits",
                    "Rules for this computer", "Leave the folder"])
-            browser.activate("Devices")
+            browser.activate("Computers and the recovery paper")
             shows(browser, ".computer h2", ["laptop", "desktop"])
             assert not browser.texts("main button:not([role=switch])")  # that is this computer's
             see(browser, "computers-as-a-reader")

@@ -71,7 +71,7 @@ def the_paper_has_a_standing_button(make):
     create(desk, "pics")
     with Server(desk) as server, Browser() as browser:
         browser.open(server.url)
-        browser.activate("Devices")
+        browser.activate("Computers and the recovery paper")
         browser.activate("Print my recovery paper")
         first, words = copy_the_paper(browser, "first-paper")
         assert len(words) == 24

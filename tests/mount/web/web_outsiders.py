@@ -336,9 +336,9 @@ def an_outsider_cannot_fill_the_disk(make):
             write(f"{disk}/more", bytes(4 * MIB))
             eventually(lambda: json.loads(server.request(
                 "POST", f"{route(link)}/open", "{}")[2])["disk_room"] == 0)
-            assert "the disk has no room" in a.run("links")
+            assert "the disk has no free space" in a.run("links")
             a.run("link", a.dir, "--receive")
-            assert "the disk has no room" in a.error
+            assert "the disk has no free space" in a.error
             write(a.path("own"), os.urandom(4 * MIB))
             assert contents(inbox(a, link)) == {"video": DATA}
 

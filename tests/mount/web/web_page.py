@@ -168,7 +168,7 @@ def conflicts(browser, a, b):
 
 @helper
 def devices(browser, a, c):
-    browser.activate("Devices")
+    browser.activate("Computers and the recovery paper")
     browser.wait_for(DEVICE, ".map .direct")
     browser.wait_for("keeps a full copy", ".computer")
     browser.activate("Add a computer")
@@ -183,7 +183,7 @@ def devices(browser, a, c):
     browser.press(ESCAPE)
     finish(browser, "gamma", "Change role of gamma", "Reader")
     eventually(lambda: c.status()["role"] == "reader")
-    browser.activate("Devices")
+    browser.activate("Computers and the recovery paper")
     browser.activate(f"Revoke {DEVICE}")
     browser.answer(f'Revoke "{DEVICE}" in', "Yes")
     browser.activate("Done")
@@ -237,6 +237,6 @@ def relayed_member_and_rates(make):
         a.run("pin", a.path("large"))
         browser.activate("Space and transfers")
         browser.wait_for("KiB/s in", ".rates .now")
-        browser.activate("Devices")
+        browser.activate("Computers and the recovery paper")
         browser.wait_for("through middle", ".map .direct .relayed")
         browser.wait_for("Only an admin can add")

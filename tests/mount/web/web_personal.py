@@ -79,7 +79,7 @@ def a_recovery_on_the_page_ends_with_the_files_and_their_history(make):
         with Server(bob) as other:
             browser.open(other.url)
             browser.wait_for("only this computer can open new saves")
-            browser.activate("Devices")
+            browser.activate("Computers and the recovery paper")
             browser.wait_for("your personal .env files back")
             look(browser, "personal-paper")
             browser.activate("Print my recovery paper")

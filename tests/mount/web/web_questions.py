@@ -292,7 +292,7 @@ def a_transient_line_becomes_the_progress_of_a_dialog(make):
                 stderr=theirs, timeout=PATIENCE)
         assert printed == b""
         shown = [json.loads(packet) for packet in iter(lambda: ours.recv(1 << 16), b"")]
-    assert {"progress": "Checking the keepers' disks"} in shown and shown[-1] == {}
+    assert {"progress": "Checking the disks of the full copies"} in shown and shown[-1] == {}
 
 
 @pytest.mark.slow(3)
@@ -360,8 +360,8 @@ def leaving_with_the_last_copy_asks(make):
 @pytest.mark.slow(3)
 def leaving_by_force_names_every_loss(make):
     """The refusal names only the first reason, but --force waives all of them."""
-    losses = ["1 file (1.0 MiB) is only on this device, for example thesis.pdf",
-              "ignored files are deleted", "only admin", "is a keeper"]
+    losses = ["1 file (1.0 MiB) is only on this computer, for example thesis.pdf",
+              "ignored files are deleted", "only admin", "keeps a full copy"]
 
     def named(text):
         return [loss for loss in losses if loss in text]
@@ -537,7 +537,7 @@ def buttons_and_settings_in_the_browser(make):
         browser.wait_for("Reserve less")
         look_twice(browser, "low-disk")
         go("Stop keeping")
-        browser.wait_for("one full copy less", ".question")
+        browser.wait_for("stops keeping a full copy", ".question")
         look_twice(browser, "destructive")
         go("No", "Reserve less")
         browser.fill("[name=value]", "1 meg" + ENTER)

@@ -257,7 +257,7 @@ def set_up(first, second, a, b):
     look(first, "created")
     first.run("document.querySelector('dialog summary').click()")
     first.wait_for("keeps a full copy", "dialog")
-    for label in ("Done", "Devices"):
+    for label in ("Done", "Computers and the recovery paper"):
         first.activate(label)
     assert a.status()["keeps"]
 

@@ -75,13 +75,14 @@ static const struct {
 	 HOME("") ",'disk_full':true,'streaming':'keep_free'", "nas: disk_full;a: waiting;",
 	 "an eviction is waiting", "without being stored"},
 	{HOME("") ",'unavailable_files':[" BOTH_MISS("x") "," BOTH_MISS("y") "]", HOME(""),
-	 "a: unavailable;", "this device and keeper nas cannot fetch x and y:", "bucket"},
+	 "a: unavailable;", "this computer and nas cannot fetch x and y:", "bucket"},
 	{HOME("") ",'files_lacking':30,'unavailable_files':[" BOTH_MISS("x") "]", HOME(""),
 	 "a: unavailable;", "x and at least 29 more files:", "bucket"},
 	{HOME("") ",'unavailable_files':[" NO_ROOM("x") "," NO_ROOM("y") "]", HOME(""),
-	 "a: unavailable;", "keeper nas cannot store x and y:", "--unreadable"},
-	{HOME("") ONLY_ON_NAS(1), HOME(""), "a: single_copy;", "another device", "wait"},
-	{HOME("") ONLY_ON_NAS(2), HOME(""), "a: single_copy;", "wait a --copies", "another device"},
+	 "a: unavailable;", "nas cannot store x and y:", "--unreadable"},
+	{HOME("") ONLY_ON_NAS(1), HOME(""), "a: single_copy;", "another computer", "wait"},
+	{HOME("") ONLY_ON_NAS(2), HOME(""), "a: single_copy;", "wait a --copies",
+	 "another computer"},
 };
 
 static void messages(void **state)
@@ -250,7 +251,7 @@ static void alerts_come_first_and_whole(void **state)
 {
 	static struct notifier n;
 	json_auto_t *alert = json_sprintf("%500s", "undo");
-	json_auto_t *expected = json_string("peerfs: 5 alerts, 5 conflicts, 1 new device\n");
+	json_auto_t *expected = json_string("peerfs: 5 alerts, 5 conflicts, 1 new computer\n");
 
 	(void)state;
 	assert_int_equal(notifier_init(&n, "true"), EXIT_DONE);

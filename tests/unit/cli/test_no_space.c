@@ -38,7 +38,7 @@ static const struct {
 	const char *commands;
 } cases[] = {
 	{MEMBERS(FULL_NAS) ",'keeps':true" ONLY_HERE, "keeper_full warning;",
-	 "the keeper nas is full, and the folder does not fit: 2 files (1000 bytes) have no second "
+	 "nas is full, and the folder does not fit: 2 files (1000 bytes) have no second "
 	 "copy",
 	 THERE_COMMANDS},
 	{MEMBERS(FULL_NAS) SAFETY("'unkept':{'this_device_only':{" SUM "}}")
@@ -111,9 +111,9 @@ static const struct {
 	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK, "not_copying error;",
 	 "If one full copy is enough", HERE_COMMANDS},
 	{MEMBERS(KEEPER("desk", "")) STOPPED ",'keepers':2" ONLY_ON_DESK, "not_copying error;",
-	 "If other devices keep the files", HERE_COMMANDS},
+	 "If other computers keep the files", HERE_COMMANDS},
 	{MEMBERS(KEEPER("desk", "")) STOPPED ",'outgrown':true" SAFETY("'copies':2"),
-	 "outgrown note;", "no longer fits on this device", "peerfs keep films none;"},
+	 "outgrown note;", "no longer fits on this computer", "peerfs keep films none;"},
 };
 
 /* Diagnose a folder.  Its facts are JSON with single quotes. */
@@ -170,9 +170,8 @@ static void two_folders_on_one_keeper_give_one_message(void **state)
 
 	(void)state;
 	assert_int_equal(json_array_size(messages), 1);
-	assert_string_equal(
-		field_text(json_array_get(messages, 0), "text"),
-		"4 files (1.9 KiB) are without a second copy, because the keeper nas is full");
+	assert_string_equal(field_text(json_array_get(messages, 0), "text"),
+			    "4 files (1.9 KiB) are without a second copy, because nas is full");
 }
 
 int main(void)

@@ -204,9 +204,9 @@ static void the_words_for_a_folder(void **state)
 		{UPLOAD(5000, "failing", ""), "stalled",
 		 "3 files unsent: nas cannot use its storage"},
 		{PENDING("'unconfirmed':3,'confirming':true"), "syncing",
-		 "Waiting for a keeper to confirm 3 files"},
+		 "Waiting for a full copy to confirm 3 files"},
 		{PENDING("'unconfirmed':1,'denied':1"), "stalled",
-		 "1 file not confirmed: no keeper has the contents"},
+		 "1 file not confirmed: no full copy has the contents"},
 		{PENDING("'missing':{'requested':3}"), "syncing", "Fetching 3 files"},
 		{PENDING("'open_file':'logs/app.log'"), "quiet", "app.log is being written"},
 		{PENDING("'unassigned':1"), "quiet", "Only on this computer: 1 file"},
@@ -216,7 +216,7 @@ static void the_words_for_a_folder(void **state)
 		{"'members':0,'connected':0,'joining':true", "stalled", "Waiting to join"},
 		{"'connected':0", "quiet", "Nothing unsent; offline"},
 		{"'connected':0,'paused':true", "quiet", "Paused"},
-		{"'revoked':true,'removed_by':'nas'", "problem", "nas has revoked this device"},
+		{"'revoked':true,'removed_by':'nas'", "problem", "nas has revoked this computer"},
 	};
 
 	(void)state;

@@ -163,8 +163,8 @@ static void test_gc_names_the_wait_after_a_load(void **state)
 {
 	(void)state;
 	assert_true(gc_says(true, "all members have confirmed"));
-	assert_false(gc_says(true, "no connected device"));
-	assert_true(gc_says(false, "no connected device"));
+	assert_false(gc_says(true, "no connected computer"));
+	assert_true(gc_says(false, "no connected computer"));
 }
 
 int main(void)

@@ -120,12 +120,12 @@ static void advice_about_keepers(void **state)
 		 "," OTHERS(KEEPER("nas", GONE) "," MEMBER("desk", HERE)),
 		 "run on desk", "invite"},
 		{"'keepers':1,'keeps':true," NEW_WORK "," OTHERS(KEEPER("nas", ",'full':true")),
-		 "To add another device", "On another device"},
+		 "To add another computer", "On another computer"},
 		{"'keepers':2,'safety':{'copies':1,'copies_wanted':2,'counted':true}",
-		 "only some directories", "another device"},
+		 "only some directories", "another computer"},
 		/* Holes need no space. */
-		{SPARSE "100}", "every file on this device", "another device"},
-		{SPARSE "101}", "another device", "every file on this device"},
+		{SPARSE "100}", "every file on this computer", "another computer"},
+		{SPARSE "101}", "another computer", "every file on this computer"},
 	};
 
 	(void)state;
@@ -195,7 +195,7 @@ static void notes_that_call_for_no_action_are_quiet(void **state)
 static void reaching_keepers_from_outside(void **state)
 {
 	static const char *const rows[][4] = {
-		{PUBLIC, PUBLIC, "yes", "Away from home, a keeper can be reached"},
+		{PUBLIC, PUBLIC, "yes", "Away from home, a full copy can be reached"},
 		{PRIVATE, PRIVATE, "no", "Syncs on the home network only"},
 		{PUBLIC, PRIVATE, "some", "f: syncs on the home network only"},
 		{DHT_ONLY_HERE, PRIVATE, "no",

@@ -52,10 +52,9 @@ static void warn_of_absent_admins(const json_t *folder)
 	json_array_foreach(json_object_get(folder, "other_admins"), i, admin)
 	{
 		if (!field_flag(admin, "connected"))
-			output_warn(
-				"the admin %s is not connected, and can admit devices to \"%s\" "
-				"until it learns of this",
-				field_text(admin, "name"), field_text(folder, "name"));
+			output_warn("the admin %s is not connected, and can admit computers to "
+				    "\"%s\" until it learns of this",
+				    field_text(admin, "name"), field_text(folder, "name"));
 	}
 }
 
@@ -105,8 +104,8 @@ enum exits invitations_cancel_entry(const char *folder, const json_t *invitation
 	if (x)
 		return x;
 	if (!field_number(answer, "revoked")) {
-		output_warn("the invitation %s has ended meanwhile. To see whether a device "
-			    "has used it, run: peerfs devices",
+		output_warn("the invitation %s has ended meanwhile. To see whether a computer has "
+			    "used it, run: peerfs devices",
 			    id);
 		return EXIT_DONE;
 	}

@@ -94,14 +94,14 @@ static enum exits add_administered(json_t *names)
 		    !field_flag(json_object_get(folder, "bucket"), "read_only"))
 			(void)json_array_append(names, json_object_get(folder, "name"));
 		else
-			output_warn("skipped \"%s\": this device is not its admin",
+			output_warn("skipped \"%s\": this computer is not its admin",
 				    field_text(folder, "name"));
 	}
 	if (x == EXIT_PARTLY && !json_array_size(names))
 		return EXIT_FAILED;
 	return x || json_array_size(names)
 		       ? x
-		       : client_fail(EXIT_REFUSED, "this device is not an admin of any folder");
+		       : client_fail(EXIT_REFUSED, "this computer is not an admin of any folder");
 }
 
 enum exits invite_select(char *const *names, int count, json_t **ret)
@@ -357,8 +357,8 @@ static void warn_if_local(const char *text)
 
 	if (dht_notes_is_running(dht)) {
 		output_warn(
-			"on another network, this invitation works while this device is running. "
-			"The other device must first run: peerfs config set device.dht yes");
+			"on another network, this invitation works while this computer is running. "
+			"The other computer must first run: peerfs config set device.dht yes");
 		return;
 	}
 	if (confirm_is_typed()) { /* The other computer is usually here, so this is no warning. */
@@ -366,8 +366,8 @@ static void warn_if_local(const char *text)
 			"It works on this network. For other networks, see: peerfs help invite");
 		return;
 	}
-	output_warn("this invitation works only on the local network, because this device has no "
-		    "public address and no helper. For other networks, both devices can use the "
+	output_warn("this invitation works only on the local network, because this computer has no "
+		    "public address and no helper. For other networks, both computers can use the "
 		    "BitTorrent DHT; see: peerfs help invite");
 }
 
@@ -521,7 +521,7 @@ static enum exits report_result(const struct terms *t, const char *device, bool 
 		      : await_refusal(t, device, REFUSAL_WAIT_USEC))
 		return client_fail(EXIT_VERSION,
 				   "\"%s\" cannot join: it " FEATURES_TOO_OLD
-				   ". Upgrade peerfs on that device, and invite it again.",
+				   ". Upgrade peerfs on that computer, and invite it again.",
 				   device);
 	if (took_list) {
 		const char *advice = dialog_advice(SEE_MEMBERS);

@@ -38,7 +38,7 @@ static void name_cancelled(const json_t *folders)
 	for (size_t k = 0; k < json_array_size(folders); k++) {
 		const json_t *folder = json_array_get(folders, k);
 
-		output_say("These invitations to \"%s\" were cancelled, because a removed device "
+		output_say("These invitations to \"%s\" were cancelled, because a removed computer "
 			   "may have seen them:",
 			   field_text(folder, "name"));
 		invitations_print(json_object_get(folder, "invitations"));
@@ -97,13 +97,13 @@ bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_
 	char id[sizeof("id/") + 16];
 
 	if (field_flag(key, "owner_key")) {
-		output_say("A removed device made the owner key %s. If its words were saved there, "
-			   "replace it: peerfs recovery --print --owner %s",
+		output_say("A removed computer made the owner key %s. If its words were saved "
+			   "there, replace it: peerfs recovery --print --owner %s",
 			   field_text(key, "name"), output_quote(folder));
 		return true;
 	}
 	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
-	output_say("A removed device made the recovery key %s. Anybody who has its words can "
+	output_say("A removed computer made the recovery key %s. Anybody who has its words can "
 		   "become an admin of \"%s\".",
 		   field_text(key, "name"), folder);
 	if (choice != LEFTOVERS_ASK || !confirm("Revoke that key?")) {
@@ -125,7 +125,7 @@ static void name_admitted(const char *folder, const json_t *list)
 
 	if (!json_array_size(list))
 		return;
-	output_say("A removed device admitted or promoted these members of \"%s\":", folder);
+	output_say("A removed computer admitted or promoted these members of \"%s\":", folder);
 	json_array_foreach(list, i, member)
 	{
 		output_say("  %.16s  %-6s  %s", field_text(member, "device"),
@@ -335,18 +335,17 @@ void leftovers_name_offers(const json_t *offers, const json_t *revoked)
 	json_array_foreach(offers, i, offer)
 	{
 		if (field_is(offer, "device", device))
-			output_warn(
-				"%s is still an admin of \"%s\", which it offered and this device "
-				"has not joined. On each computer that has that folder, run: "
-				"peerfs status",
-				name, field_text(offer, "folder"));
+			output_warn("%s is still an admin of \"%s\", which it offered and this "
+				    "computer has not joined. On each computer that has that "
+				    "folder, run: peerfs status",
+				    name, field_text(offer, "folder"));
 		else if (was_revoked_in(revoked, field_text(offer, "like")))
 			output_warn("%s also loses \"%s\" as soon as one of its admins, such as "
 				    "%s, hears of this. Until then, peerfs status warns.",
 				    name, field_text(offer, "folder"), field_text(offer, "from"));
 		else
-			output_warn("%s may still be a member of \"%s\", which this device has not "
-				    "joined. On %s, run: peerfs revoke id/%.16s",
+			output_warn("%s may still be a member of \"%s\", which this computer has "
+				    "not joined. On %s, run: peerfs revoke id/%.16s",
 				    name, field_text(offer, "folder"), field_text(offer, "from"),
 				    device);
 	}

@@ -80,10 +80,9 @@ static enum exits end_open(struct end *e, const struct words_code *code, const c
 	    !(bind_port(e->fd, &any, PAIR_PORT) || (name && bind_port(e->fd, &any, 0))))
 		return errno == EADDRINUSE
 			       ? client_fail(EXIT_FAILED,
-					     "cannot wait for a device: UDP port %d is in use, "
+					     "cannot wait for a computer: UDP port %d is in use, "
 					     "probably by another \"peerfs invite\" or \"peerfs "
-					     "join\". End that "
-					     "command, or use --print.",
+					     "join\". End that command, or use --print.",
 					     PAIR_PORT)
 			       : client_fail(EXIT_FAILED,
 					     "cannot open a UDP socket for pairing: %s",
@@ -229,9 +228,8 @@ static int ask_owner(struct end *e, const struct pair_offer *o, uint64_t until_m
 			      "can take over\nif this one is lost.\n",
 			      o->quoted);
 	else if (!o->keeps_role)
-		(void)fputs("If the device is yours, it becomes an admin, so it can take over if "
-			    "this one "
-			    "is lost.\n",
+		(void)fputs("If the computer is yours, it becomes an admin, so it can take over if "
+			    "this one is lost.\n",
 			    screen());
 	return insist(e, "Is it your own computer?", false, until_ms);
 }
@@ -312,7 +310,7 @@ static void await_list_used(struct end *e)
 	(void)signal(SIGINT, on_signal);
 	(void)signal(SIGTERM, on_signal);
 	(void)signal(SIGHUP, on_signal);
-	(void)fputs("Continue on the other device.\n", screen());
+	(void)fputs("Continue on the other computer.\n", screen());
 	(void)fflush(screen());
 	(void)hear_until(e, now_ms() + (uint64_t)LIST_MS, false);
 }
@@ -389,7 +387,7 @@ static void show_addresses(const char *code)
 	(void)snprintf(list, sizeof(list), "%s", field_text(status, "addresses"));
 	if (!list[0] || nets_is_loopback(list))
 		return;
-	(void)fputs("If that does not find this device:\n\n", screen());
+	(void)fputs("If that does not find this computer:\n\n", screen());
 	for (char *one = strtok_r(list, ", ", &rest); one; one = strtok_r(NULL, ", ", &rest)) {
 		if (one != list && !addresses_is_vpn(one))
 			continue;
@@ -412,7 +410,7 @@ static enum exits invite(struct end *e, struct pair_offer *o)
 				 code);
 	} else {
 		(void)fprintf(screen(),
-			      "On the other device, run this within ten minutes:\n\n    peerfs "
+			      "On the other computer, run this within ten minutes:\n\n    peerfs "
 			      "join %s\n\n",
 			      code);
 		show_addresses(code);
@@ -426,8 +424,8 @@ static enum exits invite(struct end *e, struct pair_offer *o)
 	(void)hear_until(e, until_ms, false);
 	if (e->p.state == PAIRING_ALONE)
 		return client_fail(EXIT_TIME,
-				   "pairing failed: the code expired before a device used it. Run: "
-				   "peerfs invite %s",
+				   "pairing failed: the code expired before a computer used it. "
+				   "Run: peerfs invite %s",
 				   o->folder);
 	(void)hear_until(e, until_ms, false);
 	if (e->p.state == PAIRING_ASKED)
@@ -582,32 +580,34 @@ static enum exits join(struct end *e, const char *host)
 		(void)hear_until(e, now_ms() + AGAIN_MS, false);
 		if (shown || e->p.state < PAIRING_ASKED)
 			continue;
-		put_fingerprint(&e->p, "Answer yes on the other device if it shows:");
+		put_fingerprint(&e->p, "Answer yes on the other computer if it shows:");
 		output_flush();
 		shown = true;
 	}
 	for (int k = 0; k < 3 && e->p.state >= PAIRING_YES; k++) /* thanks; nobody answers that */
 		say(e, &to, false);
 	if (e->p.state == PAIRING_WRONG)
-		return client_fail(EXIT_REFUSED,
-				   "pairing failed: the code is wrong, and the right one is no "
-				   "longer valid. On the other device, run: peerfs invite FOLDER");
-	if (e->p.state == PAIRING_NO)
-		return client_fail(EXIT_REFUSED,
-				   "pairing failed: the request was declined on the other device");
-	if (e->p.state == PAIRING_ALONE)
 		return client_fail(
-			EXIT_TIME,
-			"pairing failed: no device %s%s offers a code that starts with %u. Check "
-			"that \"peerfs invite\" is still waiting there and that UDP port %d is "
-			"open on both devices. If the device is on another network, add --at HOST.",
-			host ? "at " : "on this network", host ? host : "", e->p.code.number,
-			PAIR_PORT);
+			EXIT_REFUSED,
+			"pairing failed: the code is wrong, and the right one is no longer valid. "
+			"On the other computer, run: peerfs invite FOLDER");
+	if (e->p.state == PAIRING_NO)
+		return client_fail(
+			EXIT_REFUSED,
+			"pairing failed: the request was declined on the other computer");
+	if (e->p.state == PAIRING_ALONE)
+		return client_fail(EXIT_TIME,
+				   "pairing failed: no computer %s%s offers a code that starts "
+				   "with %u. Check that \"peerfs invite\" is still waiting there "
+				   "and that UDP port %d is open on both computers. If the "
+				   "computer is on another network, add --at HOST.",
+				   host ? "at " : "on this network", host ? host : "",
+				   e->p.code.number, PAIR_PORT);
 	return e->p.state == PAIRING_YES
 		       ? EXIT_DONE
 		       : client_fail(EXIT_TIME,
-				     "pairing failed: the other device stopped answering. On that "
-				     "device, run: peerfs invite FOLDER");
+				     "pairing failed: the other computer stopped answering. On "
+				     "that computer, run: peerfs invite FOLDER");
 }
 
 enum exits pair_join(const struct words_code *code, const char *name, const char *host,

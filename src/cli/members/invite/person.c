@@ -219,7 +219,7 @@ static bool confirm_plan(const struct plan *p)
 			      field_text(member, "folder"));
 		p->how->warn(word_for(member).text, field_text(member, "folder"));
 	}
-	return confirm("Revoke the devices and invitations of \"%s\"?", p->how->person);
+	return confirm("Revoke the computers and invitations of \"%s\"?", p->how->person);
 }
 
 static enum exits revoke_member(const struct plan *p, const json_t *member, json_t *results,

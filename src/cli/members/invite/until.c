@@ -51,10 +51,9 @@ static void warn_about_folder(const char *folder)
 	const json_t *bucket = bucket_progress_add(facts, folder);
 
 	if (bucket)
-		output_warn(
-			"the bucket %s ignores the date. If that device has its credentials, it "
-			"can read \"%s\" there until it is retired",
-			field_text(bucket, "url"), folder);
+		output_warn("the bucket %s ignores the date. If that computer has its credentials, "
+			    "it can read \"%s\" there until it is retired",
+			    field_text(bucket, "url"), folder);
 }
 
 static void warn_about_buckets(const json_t *folders)
@@ -67,7 +66,7 @@ void until_announce(const json_t *folders, int64_t until_ms)
 {
 	if (!until_ms)
 		return;
-	output_warn("the new device's access will end on %s",
+	output_warn("the new computer's access will end on %s",
 		    show_dates_format((uint64_t)until_ms).text);
 	warn_about_buckets(folders);
 }

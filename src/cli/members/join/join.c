@@ -87,7 +87,7 @@ static enum exits parse(struct joining *j, const char *text)
 
 	if (e == ERR_VERSION)
 		return client_fail(EXIT_VERSION, "the invitation comes from a newer version of "
-						 "peerfs. Upgrade peerfs on this device.");
+						 "peerfs. Upgrade peerfs on this computer.");
 	return e ? client_fail(EXIT_REFUSED,
 			       "this is not an invitation, or it is damaged. Copy the "
 			       "whole line that \"peerfs invite\" printed.")
@@ -118,9 +118,8 @@ static enum exits pair(struct joining *j)
 	x = member_name_ok(bytes_text(name))
 		    ? pair_join(&j->code, name, j->given.at ? j->at.host : NULL, j->text, &j->list,
 				&j->hint)
-		    : client_fail(
-			      EXIT_USAGE,
-			      "cannot join: this device has no name. Run: peerfs init --name NAME");
+		    : client_fail(EXIT_USAGE, "cannot join: this computer has no name. Run: peerfs "
+					      "init --name NAME");
 	json_decref(status);
 	j->given.inviter = j->hint.inviter[0] ? j->hint.inviter : NULL;
 	j->given.is_claimed = j->given.inviter && j->hint.is_own;

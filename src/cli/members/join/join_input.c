@@ -48,7 +48,7 @@ static enum exits report_invitation(enum pasted_result result)
 		return EXIT_DONE;
 	case PASTED_NEWER:
 		return client_fail(EXIT_VERSION, "cannot join: the invitation is from a newer "
-						 "version of peerfs. Upgrade this device");
+						 "version of peerfs. Upgrade this computer");
 	case PASTED_SEVERAL:
 		return client_fail(EXIT_USAGE,
 				   "cannot join: the text contains several invitations to one "

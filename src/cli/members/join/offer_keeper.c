@@ -143,7 +143,7 @@ static bool choose_place(struct keeper *k, const json_t *offer, const struct inv
 			 struct destination *p)
 {
 	if (!conf_folder_name_ok(i->folder_name)) /* I2: this excludes slashes and a leading dot. */
-		return refuse(k, "its name is not valid on this device");
+		return refuse(k, "its name is not valid on this computer");
 	if (k->dir[0] && access(k->dir, W_OK | X_OK) < 0)
 		return refuse(k, "cannot write to %s: %s", k->dir, strerror(errno));
 	p->facts = (struct place_facts){.is_unattended = true,
@@ -248,7 +248,7 @@ static bool finish_marked(const struct keeper *k)
 		if (keep(k, folder))
 			return false;
 		mount_once(k, folder, marked + sizeof(id.b));
-		output_warn("this device keeps the offered folder \"%s\"",
+		output_warn("this computer keeps the offered folder \"%s\"",
 			    field_text(folder, "name"));
 	}
 	(void)dirsync_unlink(data, MARKER);
@@ -281,7 +281,7 @@ static bool join(struct keeper *k, const struct invitation *i, const struct dest
 			    i->folder_name, p->name);
 	if (joined.name[0])
 		return true;
-	return refuse(k, x == EXIT_TIME ? "this device cannot connect to the sender"
+	return refuse(k, x == EXIT_TIME ? "this computer cannot connect to the sender"
 					: "the join has failed");
 }
 
@@ -295,7 +295,7 @@ static bool take(struct keeper *k, const json_t *offer)
 	if (!status || invitation_parse(field_text(offer, "invitation"), &i))
 		return refuse(k, "the daemon did not answer");
 	if (join_request_find(status, &i.folder))
-		return refuse(k, "this device was removed from it");
+		return refuse(k, "this computer was removed from it");
 	if (!finish_marked(k))
 		return refuse(k, "the previous folder could not be set up");
 	return choose_place(k, offer, &i, &place) && fits(k, offer, &place) && join(k, &i, &place);

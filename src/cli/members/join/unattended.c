@@ -68,7 +68,7 @@ static enum exits join_and_keep(const struct call *call, const char *key)
 	json_auto_t *folder = find_folder(&invitation);
 
 	if (!folder) {
-		output_say("joining \"%s\": waiting for the inviting device",
+		output_say("joining \"%s\": waiting for the inviting computer",
 			   invitation.folder_name);
 		x = join_run(&(struct invite_join){.key = key,
 						   .at = command_value(call, "at"),
@@ -185,7 +185,7 @@ static bool await_turn(int lock, const sigset_t *signals)
 	for (bool said = false; flock(lock, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK;
 	     said = true) {
 		if (!said)
-			output_warn("waiting until the other \"peerfs serve\" of this device has "
+			output_warn("waiting until the other \"peerfs serve\" of this computer has "
 				    "ended");
 		const int number =
 			sigtimedwait(signals, NULL, &(struct timespec){.tv_nsec = RETRY_NS});
@@ -261,7 +261,7 @@ static enum exits check_health(void)
 						   field_text(problem, "text"));
 		}
 	}
-	return i ? EXIT_DONE : client_fail(EXIT_FAILED, "this device has no folders yet");
+	return i ? EXIT_DONE : client_fail(EXIT_FAILED, "this computer has no folders yet");
 }
 
 enum exits unattended_run(const struct call *call)

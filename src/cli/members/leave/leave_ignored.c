@@ -28,7 +28,7 @@ uint64_t leave_ignored_name(const char *folder)
 
 	if (!count)
 		return 0;
-	(void)fprintf(stderr, "Only this device has %s:\n",
+	(void)fprintf(stderr, "Only this computer has %s:\n",
 		      format_count(count, "ignored path", "ignored paths").text);
 	for (size_t i = 0; i < json_array_size(entries); i++)
 		print_entry(json_array_get(entries, i));

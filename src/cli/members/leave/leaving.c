@@ -137,7 +137,7 @@ static enum exits leave_with_bucket(const struct departure *d, const char *dir, 
 		supervisor_wake_locked(&p);
 	if (!x)
 		output_warn("the objects in %s were not deleted. Delete them with an S3 client "
-			    "only if no other device uses them or will take them over.",
+			    "only if no other computer uses them or will take them over.",
 			    url);
 	return x;
 }
@@ -169,22 +169,23 @@ static enum exits conclude(const char *folder, json_t *answer)
 	const uint64_t lost = field_number(answer, "lost_versions");
 
 	if (lost)
-		output_warn("no connected member had %s of changed or deleted files, and no keeper "
-			    "was fetching that history. It was deleted with this device's store.",
+		output_warn("no connected member had %s of changed or deleted files, and no "
+			    "computer with a full copy was fetching that history. It was deleted "
+			    "with this computer's store.",
 			    format_count(lost, "earlier version", "earlier versions").text);
 	output_set("lost_versions", json_integer((json_int_t)lost));
 	if (field_flag(answer, "cancels_purge"))
-		output_warn("this device's waiting purge is cancelled, so the members still have "
+		output_warn("this computer's waiting purge is cancelled, so the members still have "
 			    "that data. On an admin, run: peerfs purge PATH");
 	if (field_flag(answer, "shares_key"))
-		output_say("the other machine with this device's key is still a member. If it is "
-			   "gone too, run on an admin's device: peerfs retire DEVICE");
+		output_say("the other machine with this computer's key is still a member. If it is "
+			   "gone too, run on an admin's computer: peerfs retire DEVICE");
 	if (field_flag(answer, "only_helpers"))
 		output_say("its helpers still store the folder, encrypted. To delete it there, run "
 			   "on each helper: peerfs leave %s --force",
 			   output_quote(folder));
 	else if (!heard)
-		output_say("no member has heard of it. On an admin's device, run: peerfs retire "
+		output_say("no member has heard of it. On an admin's computer, run: peerfs retire "
 			   "DEVICE");
 	json_decref(answer);
 	output_set_text("name", folder);
@@ -222,24 +223,25 @@ enum exits leaving_warn(const char *folder, bool keep_files)
 		return x;
 	const json_t *losses = json_object_get(answer, "losses");
 
-	warn_about_files(json_object_get(losses, "only_here"), "only on this device");
+	warn_about_files(json_object_get(losses, "only_here"), "only on this computer");
 	warn_about_files(json_object_get(losses, "unconfirmed"),
-			 "perhaps on other devices, but not confirmed by another keeper");
+			 "perhaps on other computers, but not confirmed by another full copy");
 	if (!field_flag(losses, "counted"))
-		output_warn("cannot count the files that only this device has%s",
+		output_warn("cannot count the files that only this computer has%s",
 			    field_flag(answer, "store_missing") ? ": its store is missing" : "");
 	if (field_flag(answer, "has_ignored"))
 		(void)leave_ignored_name(folder);
 	if (field_flag(losses, "ignored"))
-		output_warn("the ignored files are deleted, and no other device has them");
+		output_warn("the ignored files are deleted, and no other computer has them");
 	show_personal_warn_leaving(folder);
 	if (field_flag(losses, "quarantined"))
-		output_warn("this device may have the only copy of quarantined changes");
+		output_warn("this computer may have the only copy of quarantined changes");
 	if (field_flag(losses, "keeper"))
-		output_warn("this device is a keeper, so others may have freed their copies");
+		output_warn(
+			"this computer keeps a full copy, so others may have freed their copies");
 	if (field_flag(losses, "last_admin"))
-		output_warn("this device is the only admin. Without a recovery paper, nobody can "
-			    "invite or remove a device again.");
+		output_warn("this computer is the only admin. Without a recovery paper, nobody can "
+			    "invite or remove a computer again.");
 	return EXIT_DONE;
 }
 
@@ -267,9 +269,10 @@ static enum exits leave_and_delete(const struct departure *d)
 	json_auto_t *remains = remains_list(folder, false);
 
 	if (store_missing && dialog_is_open()) { /* The page cannot configure another place. */
-		output_say("stopped waiting for the store of \"%s\". No member has heard of it. "
-			   "Join again with a new invitation, or have an admin remove this device.",
-			   folder);
+		output_say(
+			"stopped waiting for the store of \"%s\". No member has heard of it. Join "
+			"again with a new invitation, or have an admin remove this computer.",
+			folder);
 		remains_report(remains);
 		json_decref(answer);
 		x = forget_mount_point(folder);
@@ -283,7 +286,7 @@ static enum exits leave_and_delete(const struct departure *d)
 		output_say("left \"%s\", and deleted its store", folder);
 	else
 		output_say("left \"%s\": its files and their earlier versions are gone from this "
-			   "device",
+			   "computer",
 			   folder);
 	remains_report(remains);
 	return conclude(folder, answer);
@@ -380,14 +383,15 @@ static enum exits leave_converted(const struct conversion *c, int parent)
 
 	if (fsync(parent) < 0 || leave(&c->departure, &answer)) /* I1 */
 		return client_fail(EXIT_PARTLY,
-				   "%s is a plain directory with your files, but this device may "
+				   "%s is a plain directory with your files, but this computer may "
 				   "not have left \"%s\". Run: peerfs status",
 				   c->dir, folder);
 	json_auto_t *remains = remains_list(folder, true);
 
 	output_say("left \"%s\": %s is now a plain directory with %s.%s", folder, c->dir,
 		   format_count(c->files, "file", "files").text,
-		   json_array_size(remains) ? "" : " Earlier versions are gone from this device.");
+		   json_array_size(remains) ? ""
+					    : " Earlier versions are gone from this computer.");
 	remains_report(remains);
 	output_set_text("directory", c->dir);
 	output_set("files", json_integer((json_int_t)c->files));
@@ -421,9 +425,9 @@ static enum exits convert(struct conversion *c)
 		return x;
 	plain_copy_remove(c->copy);
 	(void)ensure_mounted(c);
-	return client_fail(x,
-			   "this device has not left \"%s\", and the files are still in the folder",
-			   folder);
+	return client_fail(
+		x, "this computer has not left \"%s\", and the files are still in the folder",
+		folder);
 }
 
 static enum exits leave_and_keep(const struct departure *d)
@@ -473,7 +477,7 @@ static enum exits check_fetchable(const char *name)
 	if (field_number(survey, "local") >= field_number(survey, "size"))
 		return EXIT_DONE;
 	return client_fail(EXIT_NOT_HERE,
-			   "cannot keep the files: some are not on this device, and no other is "
+			   "cannot keep the files: some are not on this computer, and no other is "
 			   "connected. Connect a computer that has them, and try again.");
 }
 
@@ -525,15 +529,14 @@ static enum exits stop_keeping_first(const struct departure *d, json_t **ret)
 		return x;
 	if (!field_number(survey, "keepers"))
 		return client_fail(EXIT_LAST_COPY,
-				   "cannot leave \"%s\": no other device keeps a full copy. "
-				   "On one that stays, run: peerfs keep %s all",
+				   "cannot leave \"%s\": no other computer keeps a full copy. On "
+				   "one that stays, run: peerfs keep %s all",
 				   folder, output_quote(folder));
 	if (!field_number(answer, "keepers_reachable") || !full_copy_keepers(survey))
-		return client_fail(
-			EXIT_LAST_COPY,
-			"cannot leave \"%s\": no other device with a full copy "
-			"can confirm it now. Switch one on. To see why, run: peerfs status",
-			folder);
+		return client_fail(EXIT_LAST_COPY,
+				   "cannot leave \"%s\": no other computer with a full copy can "
+				   "confirm it now. Switch one on. To see why, run: peerfs status",
+				   folder);
 	x = stop_keeping_confirm(full_copy_confirmed(survey), "Give up this full copy, and leave?");
 	if (!x)
 		x = waiting_for(WAITING_COPIES, folder, 1, UINT64_MAX);
@@ -549,9 +552,9 @@ static void keep_again(const char *folder, const json_t *survey)
 {
 	if (field_flag(survey, "kept_here") && !stop_keeping_set(folder, true))
 		return;
-	output_warn(
-		"this device now stores files on demand. For a full copy, run: peerfs keep %s all",
-		output_quote(folder));
+	output_warn("this computer now stores files on demand. For a full copy, run: peerfs keep "
+		    "%s all",
+		    output_quote(folder));
 }
 
 enum exits leaving_leave(const char *folder, bool keep_files, bool force, const json_t *heir)

@@ -53,7 +53,7 @@ static enum exits propose(struct owner_plan *plan)
 	if (!field_is(status, "role", "admin")) /* The daemon will refuse any key. */
 		return EXIT_DONE;
 	confirm_explain(
-		"A stolen admin device can revoke an ordinary recovery key. It cannot revoke\n"
+		"A stolen admin computer can revoke an ordinary recovery key. It cannot revoke\n"
 		"the owner key, so those words always get the folder back.");
 	/* A refusal is printed.  It names the device to use or to upgrade. */
 	if (ask_daemon(plan->folder, "first", NULL) == EXIT_DONE) {
@@ -158,11 +158,10 @@ enum exits owner_key_finish(const struct owner_plan *plan, const struct device_i
 		return EXIT_DONE;
 	(void)fprintf(stderr, "%s is now the folder's owner key.\n", name);
 	if (strcmp(plan->action, "replace") == 0)
-		(void)fprintf(
-			stderr,
-			"Only this device trusts it so far. On every other device, run: peerfs "
-			"recovery --trust %.16s FOLDER\n",
-			field_text(answer, "id"));
+		(void)fprintf(stderr,
+			      "Only this computer trusts it so far. On every other computer, run: "
+			      "peerfs recovery --trust %.16s FOLDER\n",
+			      field_text(answer, "id"));
 	return EXIT_DONE;
 }
 
@@ -203,6 +202,6 @@ enum exits owner_key_trust(const char *folder, const char *id)
 					 json_pack("{s:s, s:s}", "name", folder, "id", id), NULL);
 
 	if (!x)
-		output_say("this device now trusts the owner key %s", id);
+		output_say("this computer now trusts the owner key %s", id);
 	return x;
 }

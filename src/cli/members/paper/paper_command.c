@@ -95,7 +95,7 @@ static enum exits grant_all(struct job *j)
 		return x;
 	output_set_text("trust_id", j->grant.trust_id);
 	paper_folders_say(&j->grant,
-			  "Only this computer trusts the change so far. On every other device, "
+			  "Only this computer trusts the change so far. On every other computer, "
 			  "also on helpers, run: peerfs recovery --trust %s",
 			  j->grant.trust_id);
 	return x;
@@ -449,7 +449,7 @@ enum exits paper_command_trust(const char *id)
 					"cannot trust the recovery paper in \"%s\": %s",
 					field_text(folder, "name"), field_text(folder, "failed"));
 		else
-			output_say("this device now trusts the recovery paper in \"%s\"",
+			output_say("this computer now trusts the recovery paper in \"%s\"",
 				   field_text(folder, "name"));
 	}
 	json_auto_t *after = peek_daemon("paper", NULL);

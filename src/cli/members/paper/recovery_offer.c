@@ -139,7 +139,7 @@ static void register_paper(const struct new_key *key, const json_t *folders)
 static bool is_wanted(const struct page *page)
 {
 	confirm_explain("If your computers are lost or stolen, the words on a recovery paper get\n"
-			"your folders back from a device that still has them.");
+			"your folders back from a computer that still has them.");
 	if (page->has_paper)
 		confirm_explain("It also covers the folders that you create later.");
 	return confirm_or(true, "Show the recovery paper now?");

@@ -21,7 +21,7 @@ static enum err ask_to_join(json_t *parameters, struct ctl *c, json_t **answer)
 	e = ctl_receive(c, terminal_is_smart(stderr) ? QUIET_MS : -1, answer);
 	if (e != ERR_TIMEDOUT)
 		return e;
-	terminal_show_line("Waiting for the inviting device...");
+	terminal_show_line("Waiting for the inviting computer...");
 	e = ctl_receive(c, -1, answer);
 	terminal_erase_line();
 	return e;
@@ -45,7 +45,8 @@ static enum exits request(json_t *parameters, struct ctl *c, json_t **ret)
 		if (!warned) {
 			output_error_lines(EXIT_DONE, field_text(failure, "text"));
 			firewall_warn();
-			output_warn("waiting for the inviting device until the invitation expires");
+			output_warn(
+				"waiting for the inviting computer until the invitation expires");
 		}
 		json_decref(answer);
 	}

@@ -69,7 +69,7 @@ static bool is_name_taken(const struct plan *p, const struct plan_folder *folder
 static enum exits refuse_name(const char *name)
 {
 	return client_fail(EXIT_FAILED,
-			   "this device already has a folder \"%s\". Choose another name.", name);
+			   "this computer already has a folder \"%s\". Choose another name.", name);
 }
 
 /* The plan's last folder is being named. */
@@ -455,7 +455,7 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 
 	if (offer && invitation_parse(offer->invitation, &f->invitation))
 		return client_fail(EXIT_VERSION,
-				   "cannot read an invitation. Upgrade peerfs on this device.");
+				   "cannot read an invitation. Upgrade peerfs on this computer.");
 	if (offer)
 		recall(p, f);
 	if (p->kind == PLAN_JOIN && plan_state_is_helper(f)) /* It has nothing to choose. */
@@ -499,7 +499,7 @@ static enum exits propose_offers(struct plan *p)
 	if (to && strcmp(to, "none") != 0)
 		x = offering_find(to, NULL, p->computers);
 	if (!x && to && json_array_size(p->computers) > PLAN_COMPUTERS_MAX)
-		x = client_fail(EXIT_USAGE, "--to takes at most %d devices", PLAN_COMPUTERS_MAX);
+		x = client_fail(EXIT_USAGE, "--to takes at most %d computers", PLAN_COMPUTERS_MAX);
 	while (json_array_size(p->computers) > PLAN_COMPUTERS_MAX)
 		(void)json_array_remove(p->computers, PLAN_COMPUTERS_MAX);
 	for (size_t k = 0; k < json_array_size(p->computers); k++)

@@ -325,7 +325,7 @@ static enum exits take_named_dir(const struct plan *p, struct plan_folder *f)
 		f->dir_error = prepare_dir(p, f, f->name);
 	else
 		f->dir_error = client_fail(EXIT_USAGE, "cannot join: the folder's name is not "
-						       "valid on this device. Add --name NAME.");
+						       "valid on this computer. Add --name NAME.");
 	return p->given->is_by_code ? EXIT_DONE : f->dir_error; /* a code works only once */
 }
 

@@ -256,7 +256,7 @@ static void add_copy(const struct plan_folder *f)
 	if (others)
 		space = TEXT("%s; other folders need %s", space, format_bytes(others).text);
 	if (f->choice == SETUP_UNDECIDED)
-		condition = f->has_size ? " unless two other devices do" : " if it fits";
+		condition = f->has_size ? " unless two other computers do" : " if it fits";
 	add_switch(ITEM_COPY, view.plan->given->choice != SETUP_UNDECIDED,
 		   (struct form_line){.label = "This computer",
 				      .is_on = f->choice != SETUP_ON_DEMAND,
@@ -412,13 +412,13 @@ static void add_paper(const struct plan *p)
 
 	if (!paper->has_choice)
 		return;
-	add_switch(
-		ITEM_PAPER, p->given->paper,
-		(struct form_line){.label = "The owner key",
-				   .is_on = paper->is_used,
-				   .text = TEXT("is %s", paper->description),
-				   .off_text = "is not your recovery paper, as for a team's folder",
-				   .note = paper->doubt});
+	add_switch(ITEM_PAPER, p->given->paper,
+		   (struct form_line){
+			   .label = "Recovery",
+			   .is_on = paper->is_used,
+			   .text = TEXT("uses %s", paper->description),
+			   .off_text = "does not use your recovery paper, as for a team's folder",
+			   .note = paper->doubt});
 	if (!paper->is_used && p->is_typed)
 		add(ITEM_OWN_KEY,
 		    (struct form_line){.label = "The folder",
@@ -497,9 +497,9 @@ static void add_computer(const struct plan *p)
 		    (struct form_line){
 			    .label = "peerfs runs",
 			    .is_on = p->lingers,
-			    .text = "also without a login, since other devices rely on it",
+			    .text = "also without a login, since other computers rely on it",
 			    .off_text = "only while you are logged in",
-			    .checkbox = "Also without a login, since other devices rely on it"});
+			    .checkbox = "Also without a login, since other computers rely on it"});
 	add_away(p);
 }
 

@@ -301,7 +301,7 @@ static enum exits mount_folder(const struct plan *p, struct plan_folder *f, stru
 		if (p->kind == PLAN_JOIN)
 			output_set_text("folder", f->name);
 		output_say("joined \"%s\" without mounting it%s", f->name,
-			   lacks_fuse ? ", because this device cannot use FUSE" : "");
+			   lacks_fuse ? ", because this computer cannot use FUSE" : "");
 		return EXIT_DONE;
 	}
 	const enum exits x = prepare_dir(f);
@@ -317,8 +317,8 @@ static enum exits report_helper(const struct plan *p, const struct plan_folder *
 	output_say("joined \"%s\" as a helper, which has nothing to mount", f->name);
 	if (p->given->choice != SETUP_KEEP)
 		return EXIT_DONE;
-	return client_fail(EXIT_PARTLY, "only an admin can make a helper a keeper. On an admin, "
-					"run: peerfs keep FOLDER all --helper DEVICE");
+	return client_fail(EXIT_PARTLY, "only an admin can have a helper keep a full copy. On an "
+					"admin, run: peerfs keep FOLDER all --helper DEVICE");
 }
 
 /* A single folder is mounted first, so that it can be used while its list of files arrives. */

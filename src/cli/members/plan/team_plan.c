@@ -41,7 +41,7 @@ json_t *team_plan_describe(const json_t *computer)
 	wording_append(text, ", as %s", field_text(computer, "role"));
 	/* Any other keeper decides about its full copy when it joins. */
 	if (field_flag(computer, "keeper") && field_is(computer, "role", "helper"))
-		wording_append(text, " and keeper");
+		wording_append(text, " with a full copy");
 	if (field_number(computer, "until_ms"))
 		wording_append(text, ", until %s",
 			       show_dates_format(field_number(computer, "until_ms")).text);

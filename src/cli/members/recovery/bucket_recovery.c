@@ -132,13 +132,13 @@ static enum exits cannot_read(const struct recovering *r, struct objects *o, enu
 	if (e == ERR_VERSION)
 		return client_fail(EXIT_VERSION,
 				   "cannot recover from %s: a newer version of peerfs has written "
-				   "it. Upgrade peerfs on this device.",
+				   "it. Upgrade peerfs on this computer.",
 				   r->url);
 	if (e == ERR_AGAIN)
 		return client_fail(
 			EXIT_FAILED,
-			"cannot recover from %s: a device is still writing to it. To "
-			"recover from that device, run: peerfs recovery --restore --at HOST",
+			"cannot recover from %s: a computer is still writing to it. To recover "
+			"from that computer, run: peerfs recovery --restore --at HOST",
 			r->url);
 	objects_problem(o, problem);
 	return client_fail(e == ERR_REFUSED ? EXIT_REFUSED : EXIT_FAILED, "cannot read %s: %s",
@@ -182,8 +182,9 @@ static enum exits admit(const struct recovering *r, struct recovery_fetch *fetch
 
 	if (!member_name_ok(bytes_text(name)) ||
 	    !ids_unhex(field_text(r->status, "device"), device.b, sizeof(device.b)))
-		return client_fail(EXIT_USAGE, "cannot recover: this device has no name. Run: "
-					       "peerfs init --name NAME");
+		return client_fail(
+			EXIT_USAGE,
+			"cannot recover: this computer has no name. Run: peerfs init --name NAME");
 	const enum err e = recovery_fetch_admit(fetch, &device, name);
 
 	if (!e)
@@ -199,15 +200,14 @@ static enum exits admit(const struct recovering *r, struct recovery_fetch *fetch
 				   "cannot recover: this recovery paper was revoked or "
 				   "is no longer an admin. Use another one.");
 	if (e == ERR_PERM)
-		return client_fail(
-			EXIT_REFUSED,
-			"cannot make this device an admin: it is a helper, or was once admitted "
-			"under another owner key. Use the recovery paper on another device or with "
-			"another PEERFS_HOME.");
+		return client_fail(EXIT_REFUSED,
+				   "cannot make this computer an admin: it is a helper, or was "
+				   "once admitted under another owner key. Use the recovery paper "
+				   "on another computer or with another PEERFS_HOME.");
 	if (e == ERR_VERSION)
 		return client_fail(EXIT_VERSION, "cannot recover: the folder needs a newer version "
-						 "of peerfs. Upgrade peerfs on this device.");
-	return client_fail(exits_of(e), "cannot admit this device with the recovery paper: %s",
+						 "of peerfs. Upgrade peerfs on this computer.");
+	return client_fail(exits_of(e), "cannot admit this computer with the recovery paper: %s",
 			   err_text(e));
 }
 
@@ -405,8 +405,9 @@ static enum exits fill_spool(struct recovering *r)
 	if (fd < 0)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", scratch, strerror(errno));
 	if (flock(fd, LOCK_EX | LOCK_NB) < 0)
-		return client_fail(EXIT_FAILED, "another recovery is running on this device. Wait "
-						"until it has ended.");
+		return client_fail(
+			EXIT_FAILED,
+			"another recovery is running on this computer. Wait until it has ended.");
 	const enum exits x = download_in(r, scratch, fd);
 
 	if (s3_process_stop(scratch, why))
@@ -427,11 +428,10 @@ static enum exits choose_name(struct recovering *r)
 	const char *name = r->given->name ? r->given->name : r->found.folder_name;
 
 	if (!conf_folder_name_ok(name))
-		return client_fail(
-			EXIT_USAGE,
-			"cannot recover: \"%s\" is not a valid folder name on this device. "
-			"Add --name NAME.",
-			name);
+		return client_fail(EXIT_USAGE,
+				   "cannot recover: \"%s\" is not a valid folder name on this "
+				   "computer. Add --name NAME.",
+				   name);
 	if (!r->given->name && confirm_is_typed() &&
 	    folder_place_find_name(name, is_name_free, r, r->name)) {
 		if (strcmp(name, r->name) != 0)
@@ -442,8 +442,7 @@ static enum exits choose_name(struct recovering *r)
 	if (find_folder(r, "name", name))
 		return client_fail(
 			EXIT_FAILED,
-			"cannot recover: this device has another folder \"%s\". Add --name "
-			"NAME.",
+			"cannot recover: this computer has another folder \"%s\". Add --name NAME.",
 			name);
 	(void)snprintf(r->name, sizeof(r->name), "%s", name);
 	return EXIT_DONE;
@@ -469,7 +468,7 @@ static enum exits keep_retention(const struct recovering *r)
 	const enum exits x = settings_set(&r->paths, key, days);
 
 	if (!x)
-		output_say("earlier versions are kept for %s days, as on the lost device", days);
+		output_say("earlier versions are kept for %s days, as on the lost computer", days);
 	return x;
 }
 
@@ -534,9 +533,9 @@ static enum exits resume(struct recovering *r, const json_t *folder)
 	if (r->given->read_only != field_flag(json_object_get(folder, "bucket"), "read_only"))
 		return r->given->read_only
 			       ? client_fail(EXIT_REFUSED,
-					     "cannot recover with --read-only: this device already "
-					     "has that folder, as \"%s\". Use another device or "
-					     "another PEERFS_HOME.",
+					     "cannot recover with --read-only: this computer "
+					     "already has that folder, as \"%s\". Use another "
+					     "computer or another PEERFS_HOME.",
 					     r->name)
 			       : client_fail(EXIT_REFUSED,
 					     "cannot take the bucket over: \"%s\" was recovered "
@@ -545,8 +544,8 @@ static enum exits resume(struct recovering *r, const json_t *folder)
 	if (!field_is(folder, "role", role_text(ROLE_ADMIN)) || !field_flag(folder, "keeps"))
 		return client_fail(
 			EXIT_FAILED,
-			"cannot recover: this device already has that folder, as \"%s\". "
-			"To give it the bucket, run: peerfs bucket set %s %s --take-over",
+			"cannot recover: this computer already has that folder, as \"%s\". To give "
+			"it the bucket, run: peerfs bucket set %s %s --take-over",
 			r->name, r->name, output_quote(r->url));
 	(void)snprintf(r->dir, sizeof(r->dir), "%s", field_text(folder, "mount"));
 	r->is_mounted = r->dir[0];
@@ -609,9 +608,9 @@ static enum exits mount_folder(struct recovering *r)
 			   "no member. To remove it, run: peerfs leave %s",
 			   output_quote(r->name));
 	else
-		output_say("this device is now an admin and a keeper. It cannot free old versions "
-			   "until you remove the lost devices. List them with \"peerfs devices\", "
-			   "and remove them with \"peerfs revoke\".");
+		output_say("this computer is now an admin, and keeps a full copy. It cannot free "
+			   "old versions until you remove the lost computers. List them with "
+			   "\"peerfs devices\", and remove them with \"peerfs revoke\".");
 	return x ? x : loading ? loading : check_skipped(r);
 }
 
@@ -712,9 +711,9 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 	if (!given->take_over && !given->read_only)
 		return client_fail(
 			EXIT_REFUSED,
-			"cannot recover without taking the bucket over: the device that "
-			"has used it can then no longer write to it. If that device is "
-			"lost, add --take-over. To only read the files, add --read-only.");
+			"cannot recover without taking the bucket over: the computer that has used "
+			"it can then no longer write to it. If that computer is lost, add "
+			"--take-over. To only read the files, add --read-only.");
 	if (s3_process_check_installed(why))
 		return client_fail(EXIT_FAILED, "%s", why);
 	const enum err e = s3_settings_gather(&given->bucket, NULL, &settings, why);

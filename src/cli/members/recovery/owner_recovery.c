@@ -75,10 +75,8 @@ enum exits owner_recovery_list(struct owner_recovery *r, struct host *host,
 	if (!is_connected)
 		return client_fail(EXIT_TIME, "the connection has ended. Run the command again");
 	if (!survivor)
-		return client_fail(
-			EXIT_REFUSED,
-			"that device was removed before the folder had an owner key. Give "
-			"the address of another one");
+		return client_fail(EXIT_REFUSED, "that computer was removed before the folder had "
+						 "an owner key. Give the address of another one");
 	r->local = *local;
 	memcpy(r->survivor, survivor->name, sizeof(r->survivor));
 	return EXIT_DONE;
@@ -130,15 +128,15 @@ static enum exits find_named(struct folders all, struct bytes word, struct devic
 				continue;
 			if (found && !device_equal(&found->device, &c->device))
 				return client_fail(EXIT_USAGE,
-						   "several devices are named \"%.*s\": %.16s and "
-						   "%.16s. Give an ID",
+						   "several computers are named \"%.*s\": %.16s "
+						   "and %.16s. Give an ID",
 						   len, text, id_of(found).text, id_of(c).text);
 			found = c;
 		}
 	}
 	if (!found)
 		return client_fail(EXIT_NO_SUCH,
-				   "there is no device \"%.*s\" that a recovery could keep", len,
+				   "there is no computer \"%.*s\" that a recovery could keep", len,
 				   text);
 	*ret = found->device;
 	return EXIT_DONE;
@@ -458,7 +456,7 @@ void owner_recovery_report_undelivered(const struct owner_recovery *r, struct ho
 			    "connect, run this command again, with its address after --at.",
 			    last->name, scope.text);
 	else if (count)
-		output_warn("%u devices, such as %s, have not received the list of members%s. If "
+		output_warn("%u computers, such as %s, have not received the list of members%s. If "
 			    "one is on and does not connect, run this command again, with its "
 			    "address after --at.",
 			    count, last->name, scope.text);

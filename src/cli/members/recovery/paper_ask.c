@@ -111,7 +111,7 @@ enum exits paper_ask_report(enum exits code, enum paper_probe probe, const char 
 				   "running there.",
 				   at);
 	return client_fail(code,
-			   "the device at %s does not accept these words. It may lack their "
+			   "the computer at %s does not accept these words. It may lack their "
 			   "folders, or the words may have been replaced or revoked.",
 			   at);
 }

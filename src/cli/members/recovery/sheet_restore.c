@@ -168,7 +168,7 @@ static bool is_informed(struct sheet_session *s)
 
 static enum exits cannot_admit(enum err e)
 {
-	return client_fail(exits_of(e), "cannot admit this device with the recovery paper: %s",
+	return client_fail(exits_of(e), "cannot admit this computer with the recovery paper: %s",
 			   err_text(e));
 }
 
@@ -215,8 +215,8 @@ static enum exits inspect(struct sheet_session *s)
 	if (role == ROLE_HELPER)
 		return client_fail(
 			EXIT_REFUSED,
-			"cannot make this device an admin: it is a helper. Keep it running, and "
-			"use the recovery paper on another device or with another PEERFS_HOME.");
+			"cannot make this computer an admin: it is a helper. Keep it running, and "
+			"use the recovery paper on another computer or with another PEERFS_HOME.");
 	t->is_here = role != ROLE_NONE;
 	enum err e = loop_invite_address(s->loop, s->f, false, &description);
 
@@ -283,9 +283,9 @@ static enum exits explain_short_paper(const struct restoring *r)
 	if (probe != PROBE_OPEN)
 		return paper_ask_report(EXIT_TIME, probe, r->at);
 	return client_fail(EXIT_TIME,
-			   "the device at %s lists no folder for these words. They may be from a "
+			   "the computer at %s lists no folder for these words. They may be from a "
 			   "paper that was replaced, or never confirmed. If not, try another "
-			   "device, or upgrade that one if it " FEATURES_TOO_OLD ".",
+			   "computer, or upgrade that one if it " FEATURES_TOO_OLD ".",
 			   r->at);
 }
 
@@ -581,13 +581,13 @@ static enum exits promote(struct sheet_session *s, const struct device_id *devic
 	struct restoring *r = s->arg;
 
 	if (e)
-		return client_fail(exits_of(e), "cannot make this device an admin: %s",
+		return client_fail(exits_of(e), "cannot make this computer an admin: %s",
 				   err_text(e));
 	if (role == ROLE_ADMIN) /* It may not know a device that was recovered from a bucket. */
 		(void)sheet_session_await(s, is_informed);
 	if (!sheet_session_await(s, is_promoted))
 		return client_fail(EXIT_TIME,
-				   "this device has not received its new role from %s yet. To "
+				   "this computer has not received its new role from %s yet. To "
 				   "check later, run: peerfs devices",
 				   s->at);
 	r->is_admin = true;
@@ -679,7 +679,7 @@ static enum exits invite_daemon(struct sheet_session *s)
 	r->is_admin = true;
 	if (address_add_peer(s->at) || !sheet_session_await(s, is_known))
 		return client_fail(EXIT_PARTLY,
-				   "this device is an admin, but has not connected to %s. If "
+				   "this computer is an admin, but has not connected to %s. If "
 				   "\"peerfs peers\" does not show a connection soon, run \"peerfs "
 				   "leave FOLDER --force\" and try again.",
 				   s->at);
@@ -884,9 +884,9 @@ static void advise(const struct restoring *r)
 		has_unowned |= !r->targets[k].is_owner_key;
 	}
 	if (!has_unowned)
-		output_say("this device is now an admin.");
+		output_say("this computer is now an admin.");
 	else
-		output_say("this device is now an admin. %s",
+		output_say("this computer is now an admin. %s",
 			   dialog_is_open()
 				   ? "Remove the lost members under \"Computers\"."
 				   : "List the members with \"peerfs devices\", and remove "

@@ -82,8 +82,8 @@ static enum exits connect_and_work(struct sheet_session *s)
 	s->is_survivor_too_old = is_answered;
 	if (s->is_survivor_too_old)
 		return client_fail(EXIT_VERSION,
-				   "cannot recover from the device at %s: it " FEATURES_TOO_OLD
-				   ". Upgrade peerfs on that device, and recover again.",
+				   "cannot recover from the computer at %s: it " FEATURES_TOO_OLD
+				   ". Upgrade peerfs on that computer, and recover again.",
 				   s->at);
 	if (s->is_interrupted)
 		return client_fail(EXIT_TIME, "the recovery was interrupted");

@@ -38,7 +38,7 @@ struct verb {
 static void say_pending(const json_t *share)
 {
 	if (!field_flag(share, "mine") && !field_is(share, "state", "lost"))
-		output_say("this takes effect when %s, which exchanges the files, has heard of it",
+		output_say("this takes effect when %s, which runs the share, has heard of it",
 			   field_text(share, "computer"));
 }
 
@@ -78,7 +78,7 @@ static const char *explain_end(const json_t *share)
 	if (field_flag(share, "revoked"))
 		return "the guest was revoked";
 	if (field_is(share, "state", "lost"))
-		return "the exchange has been lost";
+		return "the share has been lost";
 	if (!field_is(share, "state", "retiring") || !field_flag(share, "joined"))
 		return nullptr;
 	json_auto_t *computers = guest_terms_computers(share, false);

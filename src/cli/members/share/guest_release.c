@@ -128,8 +128,8 @@ static enum exits list_files(struct release *r)
 	if (!r->files)
 		output_say("The members have no files at %s for the guest yet.", r->path);
 	if (!field_is(r->share, "role", "reader"))
-		output_say("The guest's own files there arrive too, including those that have been "
-			   "held back.");
+		output_say("The guest's own files there arrive too, including those that have "
+			   "stayed on the guest's side.");
 	output_say("Later files at or below that path cross too, until the share ends.");
 	return EXIT_DONE;
 }
@@ -145,7 +145,7 @@ static enum exits record(const struct release *r)
 		return x;
 	output_say("%s is released for the guest %s", r->path, field_text(r->share, "guest"));
 	if (!state)
-		output_say("this takes effect when %s, which exchanges the files, has heard of it",
+		output_say("this takes effect when %s, which runs the share, has heard of it",
 			   field_text(r->share, "computer"));
 	return EXIT_DONE;
 }

@@ -105,7 +105,7 @@ static enum exits refuse_read_only(const struct folder *f, struct folders_say *s
 {
 	return folders_failed(say, EXIT_REFUSED,
 			      "cannot change the bucket of \"%s\": the folder was recovered with "
-			      "--read-only. To remove it from this device, run: peerfs leave %s",
+			      "--read-only. To remove it from this computer, run: peerfs leave %s",
 			      f->name, f->name);
 }
 
@@ -131,8 +131,8 @@ static enum exits check_role(const struct daemon *d, struct folder *f, bool take
 			      "one. %s: peerfs keep %s all",
 			      f->name,
 			      role >= ROLE_WRITER
-				      ? "To make this device a keeper, run"
-				      : "Have an admin make this device a writer, then run",
+				      ? "To make this computer a keeper, run"
+				      : "Have an admin make this computer a writer, then run",
 			      f->name);
 }
 
@@ -144,9 +144,8 @@ static enum exits claim(struct folder *f, bool take_over, struct folders_say *sa
 	if (e == ERR_BUSY)
 		return folders_failed(
 			say, EXIT_REFUSED,
-			"cannot use the bucket: another device uses this prefix. Choose "
-			"another prefix. If that device is gone for good, add "
-			"--take-over.");
+			"cannot use the bucket: another computer uses this prefix. Choose another "
+			"prefix. If that computer is gone for good, add --take-over.");
 	if (e == ERR_EXIST)
 		return folders_failed(
 			say, EXIT_REFUSED,

@@ -371,8 +371,9 @@ static const char *reason_of(enum err e)
 	if (e == ERR_ISDIR)
 		return "it is a directory, and only files can be claimed";
 	if (e == ERR_XDEV)
-		return "it is ignored, so other devices do not see it";
-	return e == ERR_FULL ? "this device has too many claims. Run: peerfs claims" : err_text(e);
+		return "it is ignored, so other computers do not see it";
+	return e == ERR_FULL ? "this computer has too many claims. Run: peerfs claims"
+			     : err_text(e);
 }
 
 static enum exits on_claim(struct asked *a)

@@ -204,6 +204,6 @@ enum exits deposit_check(struct folder *f, const struct shown *top,
 		return EXIT_TIME;
 	return folders_failed(say, EXIT_FALSE,
 			      "cannot store the contents on %s: that helper is full. To see how to "
-			      "make room, run on %s: peerfs status",
+			      "free space, run on %s: peerfs status",
 			      full->name, full->name);
 }

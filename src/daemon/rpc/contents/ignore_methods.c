@@ -193,14 +193,14 @@ static enum exits explain(struct folders_say *say, const char *verb, const char 
 			       "an ignore file does not apply in full. Run: peerfs status"},
 		[ERR_UNREACHABLE] =
 			{EXIT_NOT_HERE,
-			 "some contents are not on this device, and cannot be fetched now"},
+			 "some contents are not on this computer, and cannot be fetched now"},
 		[ERR_EXIST] =
 			{EXIT_CONFLICT,
 			 "it hides a different shared entry. Rename or remove it to see that one."},
 		[ERR_BUSY] = {EXIT_FAILED,
 			      "the database has a journal. Close the program that uses it."},
 		[ERR_REFUSED] = {EXIT_CONFLICT,
-				 "another device has a claim there. Run: peerfs claims"},
+				 "another computer has a claim there. Run: peerfs claims"},
 		[ERR_XDEV] = {EXIT_FAILED, "it is a socket, or a program is changing it"},
 		[ERR_NOTEMPTY] = {EXIT_FAILED, "it has new entries. Run the command again."},
 		[ERR_CLOSED] = {EXIT_NO_SUCH, "it is not in a mounted folder"},

@@ -70,7 +70,7 @@ bool lost_files_find(struct daemon *d, struct folder *f, bool is_alone, struct f
 	const size_t len = strlen(say->text);
 
 	(void)snprintf(say->text + len, sizeof(say->text) - len,
-		       "%s fetch %s in \"%s\" that only a removed device had%s%s%s. ",
+		       "%s fetch %s in \"%s\" that only a removed computer had%s%s%s. ",
 		       len ? "Cannot" : "cannot", format_count(lost.files, "file", "files").text,
 		       f->name, lost.named ? ": " : "", lost.names, more);
 	return true;

@@ -58,7 +58,7 @@ static void name_author(struct node *n, struct ending *e)
 		(void)snprintf(e->author, sizeof(e->author), "%s, on %s,", label.person, name);
 	else
 		(void)snprintf(e->author, sizeof(e->author), "%s",
-			       name[0] ? name : "an unknown device");
+			       name[0] ? name : "an unknown computer");
 }
 
 static void describe(struct asked *a, const struct ending *e)

@@ -26,24 +26,25 @@ static enum exits refusal(const struct spot_of *p, const struct event *ev, enum 
 			ev->kind == EV_COPIES
 				? "cannot set the number of copies: only an admin of \"%s\" can do "
 				  "that"
-				: "cannot keep files of \"%s\": other devices evict data because a "
-				  "keeper has it, so a keeper must be a writer or an admin. On a "
-				  "reader, use peerfs pin.",
+				: "cannot keep files of \"%s\": other computers evict data because "
+				  "a full copy has it, so a computer with a full copy must be a "
+				  "writer or an admin. On a reader, use peerfs pin.",
 			p->f->name);
 	if (e == ERR_NODATA && ev->kind == EV_EVICT)
-		return folders_failed(say, EXIT_LAST_COPY,
-				      "cannot evict: no other device is a keeper of \"%s\". On "
-				      "another device with enough space, run: peerfs keep %s all",
-				      p->f->name, p->f->name);
+		return folders_failed(
+			say, EXIT_LAST_COPY,
+			"cannot evict: no other computer keeps a full copy of \"%s\". On another "
+			"computer with enough space, run: peerfs keep %s all",
+			p->f->name, p->f->name);
 	if (e == ERR_FULL)
 		return folders_failed(
 			say, EXIT_FAILED,
 			"cannot record the change: the membership list of \"%s\" is full. Upgrade "
-			"peerfs on every device. If they are all up to date, renew this device's "
-			"share of the list on an admin: peerfs role DEVICE ROLE",
+			"peerfs on every computer. If they are all up to date, renew this "
+			"computer's share of the list on an admin: peerfs role DEVICE ROLE",
 			p->f->name);
 	return folders_failed(say, exits_of(e),
-			      "cannot change what \"%s\" stores on this device: %s", p->f->name,
+			      "cannot change what \"%s\" stores on this computer: %s", p->f->name,
 			      err_text(e));
 }
 

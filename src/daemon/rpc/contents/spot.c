@@ -52,14 +52,14 @@ enum exits spot_in(struct daemon *d, struct folder *f, const char *rest, struct 
 	if (databases_is_journal(f->host, rest))
 		return folders_failed(
 			say, EXIT_FALSE,
-			"%s is a SQLite journal file, so it stays on this device. Its commits are "
-			"shared with the database. Run the command on that.",
+			"%s is a SQLite journal file, so it stays on this computer. Its commits "
+			"are shared with the database. Run the command on that.",
 			rest + (rest[0] == '/'));
 	struct mount_why why;
 	if (e && !folders_why(d, f, rest, &why) && why.entry.private)
 		return folders_failed(say, EXIT_FALSE,
-				      "%s is ignored, so it stays on this device only. To see the "
-				      "rule, run peerfs why on it.",
+				      "%s is ignored, so it stays on this computer only. To see "
+				      "the rule, run peerfs why on it.",
 				      rest + (rest[0] == '/'));
 	if (e) {
 		const bool is_missing = e == ERR_NOENT || e == ERR_NOTDIR;

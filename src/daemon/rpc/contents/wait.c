@@ -123,7 +123,7 @@ static enum exits refuse_alone(const struct wait *w, struct folders_say *say)
 				      "%sNo other member is left. Run: peerfs status", lost.text);
 	if (has_open_offer(p->f->host))
 		return folders_failed(say, EXIT_FALSE,
-				      "nothing to wait for: no device has accepted the offer of "
+				      "nothing to wait for: no computer has accepted the offer of "
 				      "\"%s\" yet. Run: peerfs status %s",
 				      p->f->name, p->f->name);
 	return folders_failed(
@@ -181,11 +181,11 @@ static enum exits refuse_undecided(const struct wait *w, struct folders_say *say
 	host_unlock(p->f->host);
 	if (!has_undecided)
 		return EXIT_DONE;
-	return folders_failed(say, EXIT_FALSE,
-			      "cannot wait: this device may have the only copy of its "
-			      "quarantined changes in \"%s\". Have an admin accept or reject "
-			      "them. To see them, run: peerfs status",
-			      p->f->name);
+	return folders_failed(
+		say, EXIT_FALSE,
+		"cannot wait: this computer may have the only copy of its quarantined changes in "
+		"\"%s\". Have an admin accept or reject them. To see them, run: peerfs status",
+		p->f->name);
 }
 
 /* ---- copies ---- */
@@ -197,8 +197,8 @@ static enum exits explain_shortage(struct wait *w, uint32_t keepers, struct fold
 
 	if (keepers < copies)
 		return folders_failed(say, EXIT_FALSE,
-				      "cannot wait for %s: \"%s\" has too few other keepers. On "
-				      "another device, run: peerfs keep %s all",
+				      "cannot wait for %s: \"%s\" has too few other full copies. "
+				      "On another computer, run: peerfs keep %s all",
 				      format_count(copies, "copy", "copies").text, p->f->name,
 				      p->f->name);
 	if (w->demand == GRADE_PASSED) /* Only a keeper's check is missing, which needs no space. */
@@ -211,11 +211,11 @@ static enum exits explain_shortage(struct wait *w, uint32_t keepers, struct fold
 		if (w->awaits_room && m->role != ROLE_HELPER) /* A helper thins nothing. */
 			awaited++;
 		else if (--keepers < copies)
-			return folders_failed(
-				say, EXIT_FALSE,
-				"cannot wait for %s: the keeper %s is full. To see its "
-				"limits, run on %s: peerfs status",
-				format_count(copies, "copy", "copies").text, m->name, m->name);
+			return folders_failed(say, EXIT_FALSE,
+					      "cannot wait for %s: %s is full. To see its limits, "
+					      "run on %s: peerfs status",
+					      format_count(copies, "copy", "copies").text, m->name,
+					      m->name);
 	}
 	w->has_full_keeper = keepers < copies + awaited;
 	return EXIT_TIME;
@@ -339,8 +339,9 @@ static enum exits confirm_copies(struct wait *w, struct folders_say *say)
 	if (e && health_require(f, say))
 		return EXIT_FALSE;
 	if (e)
-		return folders_failed(say, exits_of(e), "cannot check the keepers of \"%s\": %s",
-				      f->name, err_text(e));
+		return folders_failed(say, exits_of(e),
+				      "cannot check the full copies of \"%s\": %s", f->name,
+				      err_text(e));
 	const uint64_t limit_ms = check_limit_ms(w), silence_ms = MIN(limit_ms, SILENCE_MS);
 
 	silence_begin(&w->silence, w->asked->d->loop, f);
@@ -641,7 +642,7 @@ static enum exits wait_for_folder(struct wait *w, struct folder *f)
 	    loop_own_removal(a->d->loop, f) == REMOVAL_REVOKED)
 		return folders_failed(
 			&a->say, EXIT_FALSE,
-			"cannot wait: this device was revoked from \"%s\". Run: peerfs status %s",
+			"cannot wait: this computer was revoked from \"%s\". Run: peerfs status %s",
 			f->name, f->name);
 	return x;
 }

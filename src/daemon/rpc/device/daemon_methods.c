@@ -52,7 +52,7 @@ static enum exits on_yield(struct asked *a)
 {
 	if (manager_is_there() && field_flag(a->parameters, "systemd"))
 		return folders_failed(&a->say, EXIT_REFUSED,
-				      "another systemd unit already runs this device's daemon");
+				      "another systemd unit already runs this computer's daemon");
 	return a->d->yield(a->d->stop_arg, method_take_fd(a), &a->say);
 }
 

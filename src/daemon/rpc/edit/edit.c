@@ -223,7 +223,7 @@ enum err edit_check_name(void *arg, struct node *n)
 	if (e)
 		return e;
 	if (claims_protect(n, edit->at))
-		return edit_refuse(edit->a, ERR_REFUSED, "another device has claimed the file");
+		return edit_refuse(edit->a, ERR_REFUSED, "another computer has claimed the file");
 	return edit_is_confined(edit->a) ? check_confined(edit, n) : ERR_OK;
 }
 

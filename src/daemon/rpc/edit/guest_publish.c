@@ -102,6 +102,6 @@ enum exits guest_publish_answer(struct asked *a)
 	free(p.value);
 	if (!e || e == ERR_EXIST || e == ERR_ROFS) /* The members see that the share is lost. */
 		return EXIT_DONE;
-	return folders_failed(&a->say, exits_of(e), "cannot record the exchange in \"%s\": %s",
+	return folders_failed(&a->say, exits_of(e), "cannot record the share in \"%s\": %s",
 			      a->name, err_text(e));
 }

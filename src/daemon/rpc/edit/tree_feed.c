@@ -351,7 +351,7 @@ static enum exits answer(struct asked *a, enum err (*fill)(struct asked *a, stru
 	char id[2 * sizeof(a->folder->id.b) + 1];
 
 	if (!tell_has_tree(a->d, a->folder))
-		return folders_failed(&a->say, EXIT_REFUSED, "this device cannot read \"%s\"",
+		return folders_failed(&a->say, EXIT_REFUSED, "this computer cannot read \"%s\"",
 				      a->name);
 	struct reply *r = malloc(sizeof(*r)); /* Clearing its paths would cost more than a reply. */
 

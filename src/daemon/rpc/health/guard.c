@@ -217,8 +217,8 @@ static enum exits explain(const struct folder *f, const char *verb, enum err e,
 {
 	if (e == ERR_ROFS)
 		return folders_failed(say, EXIT_REFUSED,
-				      "cannot %s the mass change in \"%s\": this device may not "
-				      "write. Run the command on a writer's or an admin's device",
+				      "cannot %s the mass change in \"%s\": this computer may not "
+				      "write. Run the command on a writer's or an admin's computer",
 				      verb, f->name);
 	if (e == ERR_REFUSED)
 		return folders_failed(
@@ -338,7 +338,7 @@ static enum exits fail_held(const struct folder *f, const char *holder, const ch
 	escape_shell(author, word, sizeof(word));
 	return folders_failed(say, EXIT_FALSE,
 			      "cannot push the changes in \"%s\": \"%s\" holds them back after a "
-			      "mass change. On that device, run: peerfs accept %s %s",
+			      "mass change. On that computer, run: peerfs accept %s %s",
 			      f->name, holder, word, f->name);
 }
 

@@ -101,7 +101,8 @@ static enum err discard(struct host *h, const char *path)
 static const char *reason_of(enum err e)
 {
 	if (e == ERR_NOENT)
-		return "no such edit waits on this device. Give the path as peerfs status shows it";
+		return "no such edit waits on this computer. Give the path as peerfs status shows "
+		       "it";
 	if (e == ERR_EXIST)
 		return "the file still exists. Remove it first";
 	if (e == ERR_BUSY)

@@ -370,7 +370,7 @@ static enum exits walk_all_folders(struct search *s, struct daemon *d, struct fo
 	}
 	return any ? x
 		   : folders_failed(say, EXIT_NO_SUCH,
-				    "this device can read no folder. To list the folders, run: "
+				    "this computer can read no folder. To list the folders, run: "
 				    "peerfs status");
 }
 

@@ -32,15 +32,16 @@ static const struct {
 } kinds[] = {
 	[CONFLICT_CONTENT] = {"content", "edited twice"},
 	[CONFLICT_NAME] = {"name", "two entries of one name"},
-	[CONFLICT_KEPT] = {"kept", "removed on one device and edited on another, so it was kept"},
+	[CONFLICT_KEPT] = {"kept", "removed on one computer and edited on another, so it was kept"},
 	[CONFLICT_RENAMED_TWICE] = {"renamed-twice", "renamed twice"},
 	[CONFLICT_COPY] = {"copy", "conflict copy"},
 	[CONFLICT_MOVE_SKIPPED] = {"move-skipped", "a move that would make a loop"},
 	[CONFLICT_SURVIVORS] = {"survivors", "folder removed while it was filled"},
 	[CONFLICT_RENAMED] =
-		{"renamed", "edited on one device while another gave its name to a different file"},
+		{"renamed",
+		 "edited on one computer while another gave its name to a different file"},
 	[CONFLICT_EMPTIED] = {"emptied",
-			      "moved on one device while another deleted it with its files"},
+			      "moved on one computer while another deleted it with its files"},
 	[CONFLICT_JOINED] = {"joined",
 			     "two directories got the same name, so their files are mixed"}};
 
@@ -287,7 +288,7 @@ static json_t *describe_repo(struct listing *l, struct host *h, struct git_confl
 	(void)json_object_del(o, "path_hex");
 	tell_put(o, "path", l->path);
 	field_set_text(o, "kind", "git");
-	field_set_text(o, "what", "git repository changed on several devices");
+	field_set_text(o, "what", "git repository changed on several computers");
 	for (size_t i = 0; i < json_array_size(entries); i++)
 		if (!json_object_get(json_array_get(entries, i), "others"))
 			(void)json_object_del(o, "others");

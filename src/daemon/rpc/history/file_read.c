@@ -356,7 +356,7 @@ static enum exits on_past_read(struct asked *a)
 	const bool may_be_thinned = e == ERR_UNREACHABLE && is_old_version(a->folder->host, &r);
 
 	return folders_failed(&a->say, exits_of(e),
-			      "cannot read the contents of %s: %s.%s To see which devices are "
+			      "cannot read the contents of %s: %s.%s To see which computers are "
 			      "connected, run: peerfs peers",
 			      a->path, err_text(e),
 			      may_be_thinned ? source_fetch_thinning_hint(a->folder->host) : "");

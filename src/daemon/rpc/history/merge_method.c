@@ -21,7 +21,7 @@ static const char *const refusal_texts[MERGE_FAILED] = {
 		"both sides may share an edit that their base lacks, so deleted text could return",
 	[MERGE_XATTRS_DIFFER] =
 		"an ACL or extended attribute differs between the sides. Make it equal first",
-	[MERGE_CLAIMED] = "another device has claimed it",
+	[MERGE_CLAIMED] = "another computer has claimed it",
 };
 
 static enum exits say_error(struct asked *a, enum err e)
@@ -29,7 +29,7 @@ static enum exits say_error(struct asked *a, enum err e)
 	if (e == ERR_UNREACHABLE || e == ERR_AGAIN)
 		return folders_failed(
 			&a->say, EXIT_NOT_HERE,
-			"no connected device has all of its versions. Run: peerfs peers");
+			"no connected computer has all of its versions. Run: peerfs peers");
 	return folders_failed(&a->say, exits_of(e), "%s", err_text(e));
 }
 

@@ -3,7 +3,7 @@
 #include "daemon/rpc/history/resolve_reason.h"
 #include <stdarg.h>
 
-#define CHANGED_MEANWHILE "a program or another device changed it meanwhile."
+#define CHANGED_MEANWHILE "a program or another computer changed it meanwhile."
 
 __attribute__((format(printf, 2, 3))) static void append(char text[FOLDERS_TEXT],
 							 const char *format, ...)
@@ -40,8 +40,8 @@ enum exits resolve_reason_no_conflict(struct folders_say *r)
 enum exits resolve_reason_unrepaired(struct folders_say *r)
 {
 	return folders_failed(r, exits_of(ERR_TIMEDOUT),
-			      "its list of refs is on no connected device. To see which devices "
-			      "are connected, run: peerfs peers");
+			      "its list of refs is on no connected computer. To see which "
+			      "computers are connected, run: peerfs peers");
 }
 
 /* Describe a failure to restore the entries of a directory. */
@@ -55,10 +55,10 @@ static const char *directory_failure(enum err e)
 	if (e == ERR_NODATA)
 		return "the history no longer has all of that side.";
 	if (e == ERR_REFUSED)
-		return "another device has claimed a file in it. Run: peerfs claims";
+		return "another computer has claimed a file in it. Run: peerfs claims";
 	if (e == ERR_UNREACHABLE)
-		return "no connected device has all files of that side. To see which devices are "
-		       "connected, run: peerfs peers";
+		return "no connected computer has all files of that side. To see which computers "
+		       "are connected, run: peerfs peers";
 	if (e == ERR_BUSY)
 		return "a file in it is being written. Close the file and try again.";
 	return err_text(e);
@@ -81,7 +81,7 @@ static enum exits say_no_single_match(struct folders_say *r, const struct resolv
 	r->text[0] = 0;
 	if (keep_option_is_side(keep))
 		append(r->text, "%s from %s", several ? "several versions are" : "no version is",
-		       keep.kind == KEEP_MINE ? "this device" : "another device");
+		       keep.kind == KEEP_MINE ? "this computer" : "another computer");
 	else
 		append(r->text, "no version is named \"%s\"", keep.text);
 	append(r->text, ". Choose a version with --keep NAME, where NAME is one of");
@@ -93,8 +93,8 @@ static enum exits say_no_sides(struct folders_say *r, const struct conflict_grou
 {
 	if (g->has_survived)
 		return say_conflict(
-			r, "one device removed this directory, so files may be missing from it. "
-			   "To get one device's whole side, use --whole on the topmost such "
+			r, "one computer removed this directory, so files may be missing from it. "
+			   "To get one computer's whole side, use --whole on the topmost such "
 			   "directory. To accept it as it is, use --keep both.");
 	return folders_failed(
 		r, EXIT_CONFLICT,
@@ -127,7 +127,7 @@ enum exits resolve_reason_group(struct folders_say *r, const struct resolve_plan
 	case RESOLVE_NOT_REFUSED:
 		return EXIT_DONE;
 	case RESOLVE_CLAIMED:
-		return say_conflict(r, "another device has claimed it. Run: peerfs claims");
+		return say_conflict(r, "another computer has claimed it. Run: peerfs claims");
 	case RESOLVE_NO_SIDES:
 		return say_no_sides(r, &plan->group);
 	case RESOLVE_NO_MATCH:
@@ -141,9 +141,9 @@ enum exits resolve_reason_group(struct folders_say *r, const struct resolve_plan
 		return say_conflict(r, "the version that both sides started from is not in the "
 				       "history. Use --keep mine, theirs, both or NAME.");
 	case RESOLVE_NOTHING_TO_REFILL:
-		return say_conflict(r, "this device's history has no files that are missing from "
-				       "it. Try a keeper, or use --keep both to leave the "
-				       "directory as it is.");
+		return say_conflict(r, "this computer's history has no files that are missing from "
+				       "it. Try a computer with a full copy, or use --keep both to "
+				       "leave the directory as it is.");
 	case RESOLVE_REFILL_FAILED:
 		return folders_failed(r, exits_of(plan->error),
 				      "not all of its files were restored: %s",

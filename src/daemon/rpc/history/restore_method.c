@@ -21,7 +21,7 @@ static const char *reason_of(enum err e)
 	if (e == ERR_NODATA)
 		return "the history has no version from that time";
 	if (e == ERR_STALE)
-		return "a program or another device changed it meanwhile";
+		return "a program or another computer changed it meanwhile";
 	return err_text(e);
 }
 
@@ -30,7 +30,7 @@ static const char *advice_for(enum err e)
 	if (e == ERR_ROFS)
 		return ". Restore it to a directory outside the folder with --to DIR.";
 	if (e == ERR_REFUSED)
-		return ". Another device has claimed it. Run: peerfs claims";
+		return ". Another computer has claimed it. Run: peerfs claims";
 	if (e == ERR_BUSY)
 		return ". A program is writing to it: close the file and try again.";
 	if (e == ERR_STALE)
@@ -45,7 +45,7 @@ static const char *advice_for(enum err e)
 static struct phrase name_keeper(struct host *h)
 {
 	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
-	struct phrase name = {"a keeper"};
+	struct phrase name = {"a NAS"};
 
 	if (!members)
 		return name;
@@ -73,19 +73,18 @@ static void explain(struct asked *a, const struct restore_plan *plan, char *to, 
 
 	if (e == ERR_UNREACHABLE && plan->first_contents == CONTENTS_TOO_LARGE)
 		(void)snprintf(to, size,
-			       "the old contents do not fit on this device's disk. Restore it on a "
-			       "computer with a full copy, such as %s.",
+			       "the old contents do not fit on this computer's disk. Restore it on "
+			       "a computer with a full copy, such as %s.",
 			       name_keeper(a->folder->host).text);
 	else if (e == ERR_UNREACHABLE && plan->first_contents == CONTENTS_NOT_KEPT)
 		(void)snprintf(to, size,
-			       "the old contents could not be fetched, and no keeper has them. If "
-			       "another device may have them, connect it and try again.");
+			       "the old contents could not be fetched, and no full copy has them. "
+			       "If another computer may have them, connect it and try again.");
 	else if (e == ERR_UNREACHABLE)
-		(void)snprintf(
-			to, size,
-			"the old contents could not be fetched. No connected device has them, "
-			"or this device is short of space.%s Run: peerfs status",
-			source_fetch_thinning_hint(a->folder->host));
+		(void)snprintf(to, size,
+			       "the old contents could not be fetched. No connected computer has "
+			       "them, or this computer is short of space.%s Run: peerfs status",
+			       source_fetch_thinning_hint(a->folder->host));
 	/* If a closed file is in the way, no program is to blame. */
 	else if (e == ERR_BUSY && save_wait_find(a->folder, below, &a->unstored))
 		(void)snprintf(to, size, "%s", a->unstored.text);

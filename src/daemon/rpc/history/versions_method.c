@@ -547,8 +547,8 @@ static enum exits on_versions(struct asked *a)
 	if (awaits_history && (e == ERR_NOENT || e == ERR_NOTDIR || e == ERR_NODATA))
 		return folders_failed(
 			&a->say, EXIT_NO_SUCH,
-			"%s: no such file or directory, but this device has not fetched all of the "
-			"history yet. To see what it waits for, run: peerfs status",
+			"%s: no such file or directory, but this computer has not fetched all of "
+			"the history yet. To see what it waits for, run: peerfs status",
 			a->path);
 	return version_request_refuse(a, version_choice_refuse(&none, 0, e), e);
 }

@@ -215,7 +215,7 @@ enum exits dependents_follow(struct daemon *d, const char *name, struct folders_
 			x = take_step(d, &dependent, &is_done, say);
 		else
 			x = folders_failed(say, EXIT_REFUSED,
-					   "cannot change the members of \"%s\": this device is "
+					   "cannot change the members of \"%s\": this computer is "
 					   "not its admin. To see who is one, run: peerfs devices",
 					   name);
 	}

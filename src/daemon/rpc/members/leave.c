@@ -189,7 +189,7 @@ static json_t *losses_json(const struct leave *l)
 /* ---- refusals ---- */
 
 /* A refusal names one reason, but --force waives all. */
-#define AND_THE_REST ", and everything else that only this device has"
+#define AND_THE_REST ", and everything else that only this computer has"
 
 #define refuse(l, format, ...)                                                                     \
 	__extension__({                                                                            \
@@ -219,21 +219,20 @@ static enum exits refuse_files(const struct leave *l, enum loss_kind kind)
 	if (kind == LOSS_UNLISTED)
 		return refuse(
 			l,
-			"no connected member can read %s, which may reuse contents that only "
-			"this device has. Connect or invite the device that wrote the file, or "
+			"no connected member can read %s, which may reuse contents that only this "
+			"computer has. Connect or invite the computer that wrote the file, or "
 			"remove the file. Adding --force deletes the contents" AND_THE_REST
 			". To return to an "
 			"earlier version, run: peerfs restore --unreadable %s",
 			file, name);
 	if (kind == LOSS_LAST_READABLE)
-		return refuse(
-			l,
-			"only this device has the last readable version of %s. Adding --force "
-			"deletes it" AND_THE_REST
-			". Connect or invite the device that wrote the file. If that "
-			"is gone for good, run on a writer, with its own name for \"%s\": peerfs "
-			"restore --unreadable FOLDER",
-			file, name);
+		return refuse(l,
+			      "only this computer has the last readable version of %s. Adding "
+			      "--force deletes it" AND_THE_REST
+			      ". Connect or invite the computer that wrote the file. If that is "
+			      "gone for good, run on a writer, with its own name for \"%s\": "
+			      "peerfs restore --unreadable FOLDER",
+			      file, name);
 	return refuse(l,
 		      "%s on no other connected member, or damaged there, for example %s. Adding "
 		      "--force deletes the only copy" AND_THE_REST
@@ -247,7 +246,7 @@ static enum exits refuse_loss(const struct leave *l, enum loss_kind kind)
 {
 	switch ((int)kind) {
 	case LOSS_IGNORED:
-		return refuse(l, "it has ignored files, which exist only on this device. Adding "
+		return refuse(l, "it has ignored files, which exist only on this computer. Adding "
 				 "--force deletes them" AND_THE_REST
 				 ". To keep all files, add --keep-files.");
 	case LOSS_UNPUBLISHED:
@@ -255,26 +254,24 @@ static enum exits refuse_loss(const struct leave *l, enum loss_kind kind)
 			return EXIT_LAST_COPY;
 		return refuse(l, "recent writes are still being stored. Try again in a moment.");
 	case LOSS_UNDELIVERED:
-		return refuse(l,
-			      "no connected member that stays has all changes on a working disk. "
-			      "Adding --force deletes the files and changes that only this device "
-			      "has. To see why, run: peerfs status");
+		return refuse(l, "no connected member that stays has all changes on a working "
+				 "disk. Adding --force deletes the files and changes that only "
+				 "this computer has. To see why, run: peerfs status");
 	case LOSS_HELD:
 		return refuse(l,
-			      "only this device has deleted or replaced files whose replacements "
+			      "only this computer has deleted or replaced files whose replacements "
 			      "have not arrived. Adding --force deletes them" AND_THE_REST
-			      ". Let a keeper fetch "
-			      "them, or restore them. To see how, run: peerfs status");
+			      ". Let a computer with a full copy fetch them, or restore them. To "
+			      "see how, run: peerfs status");
 	case LOSS_QUARANTINED:
-		return refuse(l,
-			      "this device may have the only copy of quarantined changes. Adding "
-			      "--force deletes it" AND_THE_REST
-			      ". Have an admin accept or reject them first. To "
-			      "see them, run: peerfs status");
+		return refuse(l, "this computer may have the only copy of quarantined changes. "
+				 "Adding --force deletes it" AND_THE_REST
+				 ". Have an admin accept or reject them first. To "
+				 "see them, run: peerfs status");
 	case LOSS_HISTORY:
-		return refuse(l, "a keeper has yet to fetch earlier versions that only this device "
-				 "has. Adding --force deletes them. Run on the keeper: peerfs wait "
-				 "--pulled");
+		return refuse(l, "a computer with a full copy has yet to fetch earlier versions "
+				 "that only this computer has. Adding --force deletes them. Run on "
+				 "that computer: peerfs wait --pulled");
 	default:
 		return refuse_files(l, kind);
 	}
@@ -290,13 +287,13 @@ static enum exits refuse_removed(const struct leave *l, enum removal removal)
 	host_unlock(l->f->host);
 	if (!has_keys || has_undecided)
 		return refuse(l,
-			      "this device was removed, and may have the only copy of %s, which it "
-			      "cannot export. Adding --force deletes them" AND_THE_REST
+			      "this computer was removed, and may have the only copy of %s, which "
+			      "it cannot export. Adding --force deletes them" AND_THE_REST
 			      ". To pass them on, ask an "
 			      "admin for an invitation, then run: peerfs join",
 			      has_keys ? "quarantined changes" : "encrypted files");
 	return refuse(l,
-		      "this device was %s, so it cannot pass on its files and changes. Leaving "
+		      "this computer was %s, so it cannot pass on its files and changes. Leaving "
 		      "deletes its history. %s: peerfs leave %s --force%s",
 		      removal == REMOVAL_REVOKED ? "revoked" : "retired",
 		      l->keep_files ? "Run"
@@ -310,7 +307,7 @@ static enum exits refuse_shared_key(const struct leave *l)
 	const char *name = l->a->name;
 
 	(void)refuse(l,
-		     "another machine uses this device's key, so both would stop being members. "
+		     "another machine uses this computer's key, so both would stop being members. "
 		     "Adding --force drops only this copy%s. Run: peerfs wait %s --pushed && "
 		     "peerfs leave %s --force%s",
 		     would_delete_ignored(l) ? ", and deletes its ignored files" : "", name, name,
@@ -320,10 +317,11 @@ static enum exits refuse_shared_key(const struct leave *l)
 
 static enum exits refuse_last_admin(const struct leave *l)
 {
-	(void)refuse(l,
-		     "the other devices would be without an admin computer, which adds and removes "
-		     "members. Run: peerfs role DEVICE admin, or: peerfs invite %s --role admin",
-		     l->a->name);
+	(void)refuse(
+		l,
+		"the other computers would be without an admin computer, which adds and removes "
+		"members. Run: peerfs role DEVICE admin, or: peerfs invite %s --role admin",
+		l->a->name);
 	return EXIT_REFUSED;
 }
 
@@ -362,12 +360,12 @@ static enum exits explain_refusal(const struct leave *l)
 		if (l->role == ROLE_HELPER)
 			return refuse(
 				l,
-				"this helper is a keeper. When another keeper has everything, "
-				"run on an admin: peerfs keep %s none --helper DEVICE",
+				"this helper keeps a full copy. When another full copy has "
+				"everything, run on an admin: peerfs keep %s none --helper DEVICE",
 				name);
 		return refuse(l,
-			      "this device is a keeper. Run: peerfs keep %s none && peerfs wait %s "
-			      "--copies 1",
+			      "this computer keeps a full copy. Run: peerfs keep %s none && peerfs "
+			      "wait %s --copies 1",
 			      name, name);
 	case LOSS_LAST_ADMIN:
 		return refuse_last_admin(l);

@@ -34,15 +34,15 @@ static enum exits refuse(struct asked *a, enum owner_obstacle obstacle, const ch
 	static const struct {
 		const char *before, *after; /* the member's name, if there is one */
 	} reasons[OWNER_OBSTACLES] = {
-		[OBSTACLE_NOT_ADMIN] = {"this device is not an admin", ""},
+		[OBSTACLE_NOT_ADMIN] = {"this computer is not an admin", ""},
 		[OBSTACLE_HAS_OWNER] = {"the folder already has one", ""},
 		[OBSTACLE_NO_OWNER] = {"the folder has none that could appoint it", ""},
 		[OBSTACLE_COMPATIBLE] = {"the folder is in compatible mode until an admin runs "
 					 "peerfs 0.10.0 or later",
 					 ""},
 		[OBSTACLE_OLD_MEMBER] =
-			{"", " runs an older version of peerfs. Upgrade peerfs on "
-			     "that device and let it connect, or remove it with \"peerfs retire\""},
+			{"", " runs an older version of peerfs. Upgrade peerfs on that computer "
+			     "and let it connect, or remove it with \"peerfs retire\""},
 		[OBSTACLE_NOT_SENIOR] = {"the members accept it only from the longest-serving "
 					 "admin. Run the command on ",
 					 ""},
@@ -157,11 +157,10 @@ static enum exits on_trust_owner_key(struct asked *a)
 
 	host_unlock(a->folder->host);
 	if (!is_known)
-		return folders_failed(
-			&a->say, EXIT_NO_SUCH,
-			"this device has not heard of the owner key %s. Connect it to "
-			"the admin that made the key, and try again",
-			id);
+		return folders_failed(&a->say, EXIT_NO_SUCH,
+				      "this computer has not heard of the owner key %s. Connect it "
+				      "to the admin that made the key, and try again",
+				      id);
 	const enum err e = owner_methods_run(a->folder, &request);
 
 	if (e == ERR_EXIST)

@@ -215,8 +215,8 @@ static enum exits on_approve(struct asked *a)
 	if (has_written(a))
 		return EXIT_DONE;
 	return folders_failed(&a->say, EXIT_FALSE,
-			      "there is no warning about the membership of \"%s\" on this device. "
-			      "To see the warnings, run on an admin: peerfs status",
+			      "there is no warning about the membership of \"%s\" on this "
+			      "computer. To see the warnings, run on an admin: peerfs status",
 			      field_text(a->result, "name"));
 }
 

@@ -230,7 +230,7 @@ static json_t *describe_result(const struct member_change *c)
 
 static const char *action_of(const struct member_change *c)
 {
-	return c->is_keeping_helper ? "remove the helper from" : "retire the device from";
+	return c->is_keeping_helper ? "remove the helper from" : "retire the computer from";
 }
 
 #define refuse(c, format, ...)                                                                     \
@@ -246,13 +246,11 @@ static enum exits explain_refusal(const struct member_change *c, const struct lo
 	const char *name = c->f->name;
 
 	if (report->outcome == LOSS_ADMIN_BUSY)
-		return refuse(
-			c, "another admin is leaving or retiring a device, or its disk is failing. "
-			   "Try again in a moment.");
+		return refuse(c, "another admin is leaving or retiring a computer, or its disk is "
+				 "failing. Try again in a moment.");
 	if (report->outcome != LOSS_UNACCEPTABLE)
-		return refuse(c,
-			      "the folder changed during the check. Close the programs that use it "
-			      "on that device and try again, or add --force.");
+		return refuse(c, "the folder changed during the check. Close the programs that use "
+				 "it on that computer and try again, or add --force.");
 	if (report->refused == LOSS_UNPUBLISHED)
 		return refuse(c,
 			      "it has writes that it has not sent yet. Close the programs that use "
@@ -268,18 +266,16 @@ static enum exits explain_refusal(const struct member_change *c, const struct lo
 			"space or raise cache_size, or add --force to give up that history.",
 			format_count(count, "earlier version", "earlier versions").text);
 	if (c->is_keeping_helper)
-		return refuse(
-			c,
-			"it may have the only copy of %s. Adding --force gives them up. To save "
-			"them first, connect another keeper, or run: peerfs keep %s all && "
-			"peerfs wait %s --pulled",
-			format_count(count, "file", "files").text, name, name);
-	return refuse(
-		c,
-		"it may have the only copy of %s that could not be fetched. Other keepers count "
-		"only while online. Adding --force retires it anyway. To see the cause, run: "
-		"peerfs why %s",
-		format_count(count, "file", "files").text, name);
+		return refuse(c,
+			      "it may have the only copy of %s. Adding --force gives them up. To "
+			      "save them first, connect another computer with a full copy, or run: "
+			      "peerfs keep %s all && peerfs wait %s --pulled",
+			      format_count(count, "file", "files").text, name, name);
+	return refuse(c,
+		      "it may have the only copy of %s that could not be fetched. Other full "
+		      "copies count only while online. Adding --force retires it anyway. To see "
+		      "the cause, run: peerfs why %s",
+		      format_count(count, "file", "files").text, name);
 }
 
 static enum exits refuse_last_admin(const struct member_change *c)
@@ -308,18 +304,16 @@ static enum exits check_rights(const struct member_change *c)
 			"one, run: peerfs devices",
 			c->f->name);
 	if (c->subject.self && c->what != MEMBER_ROLE)
-		return folders_failed(
-			say, EXIT_REFUSED,
-			"cannot remove this device from \"%s\" here: another admin must "
-			"create the new key. Run the command on another admin's device. "
-			"To appoint one, run: peerfs role DEVICE admin",
-			c->f->name);
+		return folders_failed(say, EXIT_REFUSED,
+				      "cannot remove this computer from \"%s\" here: another admin "
+				      "must create the new key. Run the command on another admin's "
+				      "computer. To appoint one, run: peerfs role DEVICE admin",
+				      c->f->name);
 	if (owner_status_is_key(c->f, &c->subject.device))
 		return folders_failed(
 			say, EXIT_REFUSED,
-			"%s is the owner key of \"%s\", which no device can remove or "
-			"demote. To replace it, run: peerfs recovery --print --owner "
-			"FOLDER",
+			"%s is the owner key of \"%s\", which no computer can remove or demote. To "
+			"replace it, run: peerfs recovery --print --owner FOLDER",
 			c->subject.name, c->f->name);
 	if (c->subject.role == ROLE_HELPER && c->what == MEMBER_ROLE)
 		return folders_failed(

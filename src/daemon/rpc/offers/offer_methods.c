@@ -277,8 +277,8 @@ static enum exits find_computer(struct asked *a, const struct person_view *view,
 	*ret = mine_describe(view->mine, &found.member.device);
 	if (ret->highest_role == ROLE_NONE)
 		return folders_failed(&a->say, EXIT_NO_SUCH,
-				      "\"%s\" is not another device that shares a folder with this "
-				      "one. To see those, run: peerfs devices",
+				      "\"%s\" is not another computer that shares a folder with "
+				      "this one. To see those, run: peerfs devices",
 				      found.member.name);
 	return EXIT_DONE;
 }

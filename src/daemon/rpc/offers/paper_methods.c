@@ -363,7 +363,7 @@ static enum exits on_trust_paper(struct asked *a)
 	if (!json_array_size(results))
 		return folders_failed(
 			&a->say, EXIT_NO_SUCH,
-			"this device has not heard of the recovery paper %s. Connect it to the "
+			"this computer has not heard of the recovery paper %s. Connect it to the "
 			"computer that printed the recovery paper, and try again",
 			text);
 	a->result = json_pack("{s:O}", "folders", results);

@@ -113,11 +113,10 @@ enum exits sent_offers_make(struct daemon *d, const char *folder, const struct d
 	if (x)
 		return x;
 	if (others >= OFFER_WIRE_MAX)
-		return folders_failed(
-			say, EXIT_FAILED,
-			"cannot offer \"%s\": that device has %d open offers already. "
-			"Accept or decline some there.",
-			folder, OFFER_WIRE_MAX);
+		return folders_failed(say, EXIT_FAILED,
+				      "cannot offer \"%s\": that computer has %d open offers "
+				      "already. Accept or decline some there.",
+				      folder, OFFER_WIRE_MAX);
 	return folders_invite(d, folder, &terms, unused, say);
 }
 
@@ -177,7 +176,7 @@ static const char *find_end(const struct mine *m, const struct sent_offer *offer
 	if (offer->has_joined)
 		return "has joined in another way";
 	if (to->standing == STANDING_FORMER)
-		return "no longer shares a folder with this device";
+		return "no longer shares a folder with this computer";
 	if (offer->entry.invitation.role == ROLE_ADMIN &&
 	    mine_is_disowned_since(m, &offer->to, made_ms))
 		return "is not your own computer";

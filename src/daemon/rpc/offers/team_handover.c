@@ -252,11 +252,10 @@ static enum exits offer_as_creator(struct daemon *d, const char *name, struct fo
 	struct team team;
 
 	if (!find_team(view, name, &team))
-		return folders_failed(
-			say, EXIT_REFUSED,
-			"cannot offer \"%s\" to a team: this device is not its admin, "
-			"or has left the folder that it was created like",
-			name);
+		return folders_failed(say, EXIT_REFUSED,
+				      "cannot offer \"%s\" to a team: this computer is not its "
+				      "admin, or has left the folder that it was created like",
+				      name);
 	if (team.stage != PEOPLE_STAGE_CREATED)
 		return EXIT_DONE;
 	/* An admin's command returns with the owner key in place. */

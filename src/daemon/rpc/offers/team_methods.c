@@ -34,15 +34,14 @@ static enum exits find_model(struct asked *a, const struct person_view *view, co
 	if (!self || (*ret)->own_role < ROLE_WRITER)
 		return folders_failed(
 			&a->say, EXIT_REFUSED,
-			"cannot create a folder like \"%s\": this device may not write "
-			"there, so it could not write in the new one. Ask a writer.",
+			"cannot create a folder like \"%s\": this computer may not write there, so "
+			"it could not write in the new one. Ask a writer.",
 			name);
 	if (self->until_ms && self->until_ms < clock_wall_ms())
-		return folders_failed(
-			&a->say, EXIT_REFUSED,
-			"cannot create a folder like \"%s\": the access of this device "
-			"has ended. Ask an admin.",
-			name);
+		return folders_failed(&a->say, EXIT_REFUSED,
+				      "cannot create a folder like \"%s\": the access of this "
+				      "computer has ended. Ask an admin.",
+				      name);
 	return EXIT_DONE;
 }
 

@@ -683,7 +683,7 @@ static enum exits on_purge_allow(struct asked *a)
 	if (e)
 		return folders_failed(&a->say, e == ERR_NOENT ? EXIT_FALSE : exits_of(e),
 				      "cannot allow a purge in \"%s\": %s", a->folder->name,
-				      e == ERR_NOENT ? "this device delays none" : err_text(e));
+				      e == ERR_NOENT ? "this computer delays none" : err_text(e));
 	a->result = json_object();
 	add_state(a->folder, a->result);
 	return EXIT_DONE;

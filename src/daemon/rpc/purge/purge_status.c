@@ -124,7 +124,7 @@ static const char *error_of(const struct purge_status *purge, struct hosterase_s
 	if (files.error == ERR_UNREACHABLE && files.stage == HOSTERASE_BUCKET)
 		return "the bucket cannot be reached";
 	if (files.error == ERR_NOTEMPTY && files.stage == HOSTERASE_BUCKET)
-		return "it has an object that this device cannot use";
+		return "it has an object that this computer cannot use";
 	if (files.error == ERR_REFUSED && files.stage == HOSTERASE_BUCKET)
 		return "it refuses deletions, so the purged data remains there";
 	return err_text(files.error);

@@ -127,7 +127,7 @@ static bool note_conflict(void *scan, struct node *n, const struct conflict *c)
 	tell_path_of(node_view(n), entry, s->path, sizeof(s->path));
 	tell_put(details, "path", s->path + (s->path[0] == '/'));
 	tell_put(details, "what",
-		 in_git ? "git repository changed on two devices"
+		 in_git ? "git repository changed on two computers"
 			: conflicts_method_kind_text(kind));
 	announce(s, details);
 	return true;
