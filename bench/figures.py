@@ -4,8 +4,8 @@
 
 Benchmarks print lines of the form "name value unit".  bench/tables.toml gives their commands, and
 defines each row by two such names.  bench/figures.json holds the samples, with the version,
-commit and machine of each benchmark.  A modelled one has one round, and runs only when it is named.
-A table replaces the text between the lines "<!-- table NAME -->" and "<!-- end -->".
+commit and machine of each benchmark.  A table replaces the text between the lines
+"<!-- table NAME -->" and "<!-- end -->".
 
   record           in a build directory: run all benchmarks, replace all figures, and render
   record NAME...   the same for some benchmarks; the other figures stay
@@ -45,7 +45,6 @@ AGAINST = " --against OLD"
 WIDTH = 80
 MIN_ROUNDS = 3
 TIMEOUT_SECONDS = 600
-STOPPED_SECONDS = 600.0  # the value of a measurement that was stopped
 SECONDS = {"s": 1.0, "ms": 1e-3, "us": 1e-6}
 RESULT_LINE = re.compile(r"(?P<name>[^#\s]\S*)\s+(?P<value>\d[\d.]*(e[-+]?\d+)?)\s+(?P<unit>\S+)")
 MARKED_TABLE = re.compile(r"^(<!-- table (\S+) -->\n).*?^(<!-- end -->)$", re.M | re.S)
@@ -58,7 +57,6 @@ class Error(Exception):
 class Benchmark(NamedTuple):
     command: str
     trial: str = ""
-    modelled: bool = False
     rounds: int = MIN_ROUNDS
 
 
@@ -227,7 +225,7 @@ def run_all(top: Path, names: list[str], options: Options) -> Iterator[tuple[str
     benchmarks = load_definitions(top)[0]
     if unknown := set(names) - benchmarks.keys():
         raise Error(f"there is no benchmark {min(unknown)}. Choose from: {' '.join(benchmarks)}")
-    for name in names or [name for name in benchmarks if not benchmarks[name].modelled]:
+    for name in names or benchmarks:
         command = benchmarks[name].command + (f" {benchmarks[name].trial}" if options.trial else "")
         run, status = run_benchmark(top, command, options.note, options.timeout, options.against)
         print(f"# {name} exited with status {status} after {run.seconds} s", flush=True)
@@ -246,7 +244,7 @@ def add_runs(top: Path, runs: Iterable[tuple[str, Run, int]], trial: bool = Fals
     data, failed = Data() if trial else load_data(top), []
     for name, run, status in runs:
         rows = [row for row in all_rows(tables) if row.benchmark == name]
-        rounds = 1 if trial or benchmarks[name].modelled else benchmarks[name].rounds
+        rounds = 1 if trial else benchmarks[name].rounds
         samples = finished_samples(run.samples, rows, rounds)
         if samples:
             data.runs[name] = run._replace(samples=samples)
@@ -300,8 +298,6 @@ def format_number(value: float) -> str:
 
 def format_series(series: Series, with_range: bool = True) -> str:
     """Return the median, and the range in the same unit."""
-    if series == ("s", [STOPPED_SECONDS]):
-        return "stopped after 10 minutes"
     median, unit, scale = statistics.median(series.values), series.unit, 1.0
     if unit == "s" and median < 1:
         unit, scale = ("ms", 1e3) if median >= 1e-3 else ("µs", 1e6)
@@ -316,8 +312,6 @@ def ratio(ours: Series, theirs: Series) -> float:
 
 
 def format_ratio(ours: Series, theirs: Series) -> str:
-    if ("s", [STOPPED_SECONDS]) in (ours, theirs):
-        return "–"
     if not statistics.median(ours.values) or not statistics.median(theirs.values):
         return "–"
     value = ratio(ours, theirs)
@@ -401,14 +395,14 @@ def render_runs(data: Data) -> str:
 
 
 def chart_bars(row: Row, data: Data) -> list[chart.Bar]:
-    """The chart has the rates, and the README's times on a workstation."""
-    if not (found := data.figures(row)):
+    """Return a row's bars.  The chart has the README's times and rates, with all references."""
+    if not row.headline or not (found := data.figures(row)):
         return []
     ours, others = found
-    label = row.label.replace("`", "")
+    label = row.headline
     if ours.unit.endswith("/s"):
         return [chart.Bar(label, name, ratio(ours, theirs)) for name, theirs in others.items()]
-    if row.disk and row.headline:
+    if ours.unit == "s":
         return [chart.Bar(label, name, ratio(theirs, ours)) for name, theirs in others.items()]
     return []
 

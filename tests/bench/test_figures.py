@@ -102,15 +102,14 @@ class Tool(unittest.TestCase):
             function(self.top, *args)
         self.assertEqual((self.read(figures.DATA), self.read(figures.PAGE)), before)
 
-    def test_modelled_figures_outlast_other_runs(self):
-        self.write(figures.TABLES, TABLES.replace('"bench/two"', '"bench/two", modelled = true'))
-        self.program("two", "a 600 s\nb 2 s")
+    def test_a_repeated_benchmark_names_its_machine_and_leaves_the_others(self):
+        self.program("one", "", status=1)
+        self.program("two", "a 6 s\nb 2 s\n" * 3)
         figures.record(self.top, ["two"], figures.Options(note="another machine"))
-        self.program("two", "", status=1)
-        figures.record(self.top, [])
         self.assertEqual(self.rows(),
-                         [*ROWS[:2], "Read | peerfs stopped after 10 minutes | & 2 s peerfs: –"])
+                         [*ROWS[:2], "Read | peerfs 6 s (6–6) | & 2 s (2–2) peerfs: 3× slower"])
         self.assertIn("another machine", self.read(figures.RUNS))
+        self.assertRegex(self.read(figures.CHART), r"&amp;</text>\n<rect .*slower")
 
     def test_tables_show_medians_ranges_and_ratios(self):
         self.assertEqual(self.rows(), ROWS)
