@@ -23,7 +23,8 @@
 
 static enum exits ask_daemon(const char *path, bool start, const char *expected, json_t **ret)
 {
-	json_t *parameters = json_pack("{s:b, s:s*}", "start", start, "plan", expected);
+	json_t *parameters = json_pack("{s:b, s:s*, s:s*}", "start", start, "plan", expected,
+				       "digests", start ? "guests" : NULL);
 
 	return client_once(false, "purge", client_path(parameters, "path", path), ret);
 }
@@ -244,6 +245,7 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 
 	field_set(result, "problems", problems);
 	purge_guests_start(result, problems);
+	(void)json_object_del(result, "digests"); /* One could reveal a short secret. */
 	const enum exits x = wait_for_members(result, deadline_usec);
 
 	terminal_erase_line();
@@ -304,6 +306,7 @@ static enum exits confirm_and_start(json_t *plan, const char *path)
 	if (x)
 		return x;
 	(void)json_object_set(plan, "purge", json_object_get(started, "purge"));
+	(void)json_object_set(plan, "digests", json_object_get(started, "digests"));
 	json_decref(started);
 	return EXIT_DONE;
 }

@@ -41,11 +41,11 @@ static char *path_in(const char *folder, const json_t *entry, const char *key)
 	return exchange_tree_join(bytes_text(folder), bytes_text(inside));
 }
 
-/* Return the plan for a path in the guest's folder, or NULL.  It is started if its id is given. */
-static json_t *ask_plan(const json_t *share, const json_t *entry, const char *key, const char *id)
+/* Return the plan for a path in the guest's folder, or NULL.  It takes over the parameters. */
+static json_t *ask_plan(const json_t *share, const json_t *entry, const char *key,
+			json_t *parameters)
 {
 	auto_free char *path = path_in(field_text(share, "guest_folder"), entry, key);
-	json_t *parameters = json_pack("{s:b, s:s*}", "start", id != nullptr, "plan", id);
 
 	return peek_daemon("purge", client_path(parameters, "path", path));
 }
@@ -57,33 +57,22 @@ static char *original_path(const json_t *share, const json_t *entry)
 				  bytes_text(field_text(entry, "path")));
 }
 
-/* Return true if the exchange has written all of a file's listed versions, or if the original lists
- * exactly as many bytes for it. */
-static bool has_crossed(const json_t *plan, const json_t *share, const json_t *his_file)
+/* Return true unless each version that the guest has written has the contents of one that the purge
+ * of the original erases. */
+static bool has_own_work(const json_t *plan, const json_t *his_plan)
 {
-	const json_t *files = json_object_get(plan, "files");
-	auto_free char *path = original_path(share, his_file);
+	json_t *his_digests = json_object_get(his_plan, "digests");
+	const char *digest;
+	json_t *unused;
 
-	if (!field_number(his_file, "bytes_by_others"))
+	if (!his_digests) /* His versions could not be read. */
 		return true;
-	for (size_t i = 0; i < json_array_size(files); i++) {
-		const json_t *file = json_array_get(files, i);
-
-		if (field_is(file, "path", path))
-			return field_number(file, "bytes") == field_number(his_file, "bytes");
+	json_object_foreach(his_digests, digest, unused)
+	{
+		if (!json_object_get(json_object_get(plan, "digests"), digest))
+			return true;
 	}
 	return false;
-}
-
-static bool has_own_work(const json_t *plan, const json_t *share, const json_t *his_plan)
-{
-	const json_t *files = json_object_get(his_plan, "files");
-	uint64_t crossed_bytes = 0; /* The list of files may be incomplete. */
-
-	for (size_t i = 0; i < json_array_size(files); i++)
-		if (has_crossed(plan, share, json_array_get(files, i)))
-			crossed_bytes += field_number(json_array_get(files, i), "bytes_by_others");
-	return crossed_bytes < field_number(his_plan, "bytes_by_others");
 }
 
 /* Return true if a plan lists a file at or below one of the paths in a list of the exchange. */
@@ -134,7 +123,7 @@ static struct purge_guests_facts gather(const json_t *plan, const json_t *share,
 						       show_purge_has_older_history(his_plan),
 					   .has_entry = field_flag(his_plan, "exists"),
 					   .is_behind = is_behind(plan, share),
-					   .has_own_work = has_own_work(plan, share, his_plan),
+					   .has_own_work = has_own_work(plan, his_plan),
 					   .is_cut_off = field_flag(share, "revoked")};
 }
 
@@ -186,9 +175,10 @@ static void report_verdict(json_t *problems, json_t *share, enum purge_guests_ve
 
 static void start_at_path(const json_t *plan, json_t *share, json_t *problems)
 {
-	json_auto_t *his_plan = guest_terms_is_exchanged_here(share)
-					? ask_plan(share, share, "inside", nullptr)
-					: nullptr;
+	json_auto_t *his_plan =
+		guest_terms_is_exchanged_here(share)
+			? ask_plan(share, share, "inside", json_pack("{s:s}", "digests", "others"))
+			: nullptr;
 	const struct purge_guests_facts facts = gather(plan, share, his_plan);
 	const enum purge_guests_verdict verdict = purge_guests_judge(&facts);
 
@@ -199,7 +189,9 @@ static void start_at_path(const json_t *plan, json_t *share, json_t *problems)
 		return;
 	}
 	json_t *started = verdict == PURGE_GUESTS_START
-				  ? ask_plan(share, share, "inside", field_text(his_plan, "plan"))
+				  ? ask_plan(share, share, "inside",
+					     json_pack("{s:b, s:s}", "start", true, "plan",
+						       field_text(his_plan, "plan")))
 				  : json_incref(his_plan);
 
 	if (started)
@@ -217,7 +209,7 @@ static void check_former_paths(json_t *share, json_t *problems)
 	for (size_t i = 0; i < json_array_size(former); i++) {
 		const json_t *entry = json_array_get(former, i);
 		json_auto_t *his_plan = guest_terms_is_exchanged_here(share)
-						? ask_plan(share, entry, "path", nullptr)
+						? ask_plan(share, entry, "path", json_object())
 						: nullptr;
 
 		if (his_plan && !has_history(nullptr, his_plan))

@@ -266,7 +266,7 @@ static enum err end_finding(struct purge_plan *p)
 	while (map_next(p->positions, key, true, &key, &position)) {
 		struct purge_item *item = &p->items[bytes_get_be64(position.at)];
 
-		item->versions = item->bytes = item->bytes_by_others = item->names = 0;
+		item->versions = item->bytes = item->names = 0;
 		purge_list_put(&p->list, &item->entry);
 	}
 	p->item = p->head = 0;
@@ -534,12 +534,12 @@ static enum err count_version(struct purge_plan *p, struct inode_id file,
 
 	item->versions++;
 	item->bytes += bytes;
-	if (p->config.is_by_other && p->config.is_by_other(p->config.arg, version->o.dot.inc))
-		item->bytes_by_others += bytes;
 	p->result.has_news |=
 		!history_purge_has_version(p->config.earlier, file, &version->o, NULL);
-	const enum err e = note_contents(p, version->content);
+	enum err e = note_contents(p, version->content);
 
+	if (!e && p->config.on_version)
+		e = p->config.on_version(p->config.arg, file, version);
 	return e ? e : begin_version(p, file, version->content, true, false);
 }
 

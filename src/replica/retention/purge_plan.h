@@ -28,7 +28,6 @@ struct purge_item {
 	enum inode_type type;
 	char *path; /* where it is or was, from the root of the folder */
 	uint64_t versions, bytes, names; /* that this device has, and that are erased */
-	uint64_t bytes_by_others; /* in the versions that other devices have written */
 	bool is_unlinked; /* MOVED: its name was deleted, and it has another hard link */
 	bool is_walked; /* a directory */
 };
@@ -48,6 +47,7 @@ struct purge_result {
 	bool is_sharing_unknown; /* this device lacks manifests, so there may be other sharers */
 };
 
+struct head;
 struct purge_plan_config {
 	struct past_dir parent; /* the directory of the path */
 	struct bytes name; /* its last part; empty for the root */
@@ -57,8 +57,8 @@ struct purge_plan_config {
 	struct bytes
 		earlier; /* the list of the purges that are under way; it must outlive the plan */
 	bool finds_sharers;
-	/* Return true if a writer id is another device's.  It may be NULL. */
-	bool (*is_by_other)(void *arg, uint64_t inc);
+	/* Called at least once for each version that is erased.  It may be NULL. */
+	enum err (*on_version)(void *arg, struct inode_id file, const struct head *version);
 	void *arg;
 };
 

@@ -46,6 +46,35 @@ def the_guest_cannot_accept_his_mass_deletion(make):
     eventually(lambda: files_in(s.ours()) == {} and not s.guest.status()["alerts"])
 
 
+@helper
+def put_old_photos(top):
+    put(top, PHOTOS)
+    for path in PHOTOS:
+        os.utime(os.path.join(top, path), (1e9, 1e9))
+
+
+@pytest.mark.slow(4)
+def only_an_accepted_deletion_raises_no_alert_in_the_original(make):
+    ann = make("ann")
+    put_old_photos(ann.path("job"))
+    ann.run("create", "docs", ann.dir, "--adopt")
+    s = Share(ann, make("dan"), "job")
+    s.guest.go_offline()
+    shutil.rmtree(s.theirs("photos"))
+    s.guest.run("resume")
+    s.guest.run("wait", "--pushed")
+    assert s.catch_up().get("pause") == "mass_change"
+    ann.run("accept", "dan", s.folder)
+    eventually(lambda: not os.path.exists(s.ours("photos")))
+    assert not ann.status()["alerts"]
+
+    put_old_photos(s.theirs())  # They are new to his folder, so it raises no alert for them.
+    s.guest.run("wait", "--pushed")
+    eventually(lambda: files_in(s.ours()) == PHOTOS)
+    shutil.rmtree(s.theirs("photos"))
+    eventually(lambda: ann.status()["alerts"])
+
+
 @pytest.mark.slow(4)
 def the_acceptance_of_a_guest_on_the_last_release_does_not_count(make):
     s = share_files(make, PHOTOS, make("dan", Released))
@@ -109,30 +138,38 @@ def can_restore(s, name):
 @pytest.mark.slow(6)
 def a_purge_erases_the_guests_copies(make):
     s = share_files(make, {"other": b"other", "logins/hers": b"SECRET"})
-    write(s.theirs("logins/his"), b"SECRET")
+    write(s.theirs("logins/his"), os.urandom(1_200_000))
     s.await_equal()
     shutil.rmtree(s.ours("logins"))
     os.unlink(s.ours("other"))
     assert "the guest dan" in s.owner.run("purge", s.ours("logins"), "--dry-run")
     result = s.owner.json("purge", s.ours("logins"), "--yes")
     assert result["done"] and [guest["done"] for guest in result["guests"]] == [True]
+    assert "digests" not in result
     assert not can_restore(s, "logins/hers") and not can_restore(s, "logins/his")
     assert can_restore(s, "other")
 
 
 @pytest.mark.slow(6)
 def a_purge_spares_the_guests_work_that_has_not_crossed(make):
-    s = share_files(make, {"login": b"SECRET"})
+    """Both histories have two versions of the same size."""
+    ann = make("ann")
+    ann.create()
+    put(ann.path("job"), {"login": b"BEFORE"})
+    ann.json("versions", ann.path("job/login"))  # This waits until the save is a version.
+    write(ann.path("job/login"), b"SECRET")
+    s = Share(ann, make("dan"), "job")
     freeze(s.pid())
-    write(s.theirs("login"), b"his own work")
+    write(s.theirs("login"), b"result")
     s.guest.run("wait", "--pushed")
     os.unlink(s.theirs("login"))
     s.guest.run("wait", "--pushed")
     os.kill(s.pid(), signal.SIGCONT)
     eventually(lambda: not os.path.exists(s.ours("login")))
+    assert s.owner.json("purge", s.ours("login"), "--dry-run")["bytes"] == 12
     text = said(s.owner, "purge", s.ours("login"), "--yes", code=PARTLY)
     assert "never crossed" in text and "peerfs purge job-shared/login" in text
-    assert can_restore(s, "login") and read(s.theirs("login")) == b"his own work"
+    assert can_restore(s, "login") and read(s.theirs("login")) == b"result"
 
 
 @pytest.mark.slow(8)

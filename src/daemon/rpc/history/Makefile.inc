@@ -17,7 +17,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/last_deletions.c src/daemon/rpc/history/last_deletions.h \
 	src/daemon/rpc/history/past_census_method.c src/daemon/rpc/history/past_census_method.h \
 	src/daemon/rpc/history/meter.c src/daemon/rpc/history/meter.h \
-	src/daemon/rpc/history/file_read.c \
+	src/daemon/rpc/history/file_read.c src/daemon/rpc/history/file_read.h \
 	src/daemon/rpc/history/doubled_list.c src/daemon/rpc/history/doubled_list.h \
 	src/daemon/rpc/history/seed_methods.c \
 	src/daemon/rpc/history/restore_wait.c src/daemon/rpc/history/restore_wait.h \

@@ -5,6 +5,8 @@
  * Current files, old versions and the sides of conflicts are all read by their ids.  This needs no
  * mount, sees no ignored file, and follows no symbolic link.
  */
+#include "daemon/rpc/history/file_read.h"
+#include "base/hash.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/source_fetch.h"
@@ -33,6 +35,7 @@ struct destination {
 	int fd;
 	uint64_t until_usec; /* stop at this time, once some bytes were sent; 0: no limit */
 	uint8_t *buffer; /* of PART_BYTES */
+	struct hash *digest; /* If it is set, the bytes go into it instead of to fd. */
 };
 
 static json_t *info_json(enum inode_type type, uint64_t size)
@@ -245,6 +248,16 @@ static enum err send_part(int fd, struct bytes part, uint64_t until_usec)
 	return ERR_OK;
 }
 
+static enum err deliver_part(const struct destination *to, struct bytes part)
+{
+	if (!to->digest)
+		return send_part(to->fd, part, to->until_usec);
+	const struct hash before = *to->digest;
+
+	hash_blake_all((struct bytes[]){BYTES_OF(before.b), part}, 2, to->digest);
+	return ERR_OK;
+}
+
 /* Returns ERR_CANCELED if the time is over, or if the version ends before the range does. */
 static enum err send_range(struct host *h, const struct file_read_request *request,
 			   const struct destination *to)
@@ -266,7 +279,7 @@ static enum err send_range(struct host *h, const struct file_read_request *reque
 		e = read_part(&r);
 		if (e || !r.len)
 			break;
-		e = send_part(to->fd, (struct bytes){r.part, r.len}, to->until_usec);
+		e = deliver_part(to, (struct bytes){r.part, r.len});
 		r.offset += r.len;
 	}
 	const enum err release_error = host_release(h, r.file, false);
@@ -276,6 +289,20 @@ static enum err send_range(struct host *h, const struct file_read_request *reque
 	if (release_error)
 		return release_error;
 	return e || r.left ? ERR_CANCELED : ERR_OK;
+}
+
+enum err file_read_digest(struct host *h, struct inode_id inode, struct dot version, uint64_t size,
+			  struct hash *ret)
+{
+	const struct file_read_request request = {inode, version, .length = size};
+	const struct destination to = {.buffer = malloc(MIN(size, PART_BYTES)), .digest = ret};
+
+	assert(size > 0 && version.inc);
+	*ret = (struct hash){};
+	const enum err e = to.buffer ? send_range(h, &request, &to) : fail(ERR_NOMEM);
+
+	free(to.buffer);
+	return e;
 }
 
 static bool parse_following(const json_t *item, struct file_read_request *ret)
@@ -308,7 +335,7 @@ static enum err send_all(const struct asked *a, const struct file_read_request *
 	if (fcntl(a->fd, F_SETFL, O_NONBLOCK) < 0)
 		return fail(fdio_errno(errno));
 	const struct destination to = {a->fd, for_ms ? clock_usec() + for_ms * 1000 : 0,
-				       malloc(PART_BYTES)};
+				       .buffer = malloc(PART_BYTES)};
 
 	if (!to.buffer)
 		return fail(ERR_NOMEM);

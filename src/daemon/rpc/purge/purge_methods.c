@@ -12,6 +12,7 @@
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/method.h"
+#include "daemon/rpc/purge/purge_digests.h"
 #include "daemon/rpc/purge/purge_other_paths.h"
 #include "daemon/rpc/purge/purge_personal.h"
 #include "daemon/rpc/purge/purge_shares.h"
@@ -44,6 +45,7 @@ struct purge_methods_request {
 	const char *path;
 	bool start; /* otherwise only say what would be erased */
 	const char *expected; /* with start: the "plan" of an earlier answer, or NULL */
+	const char *digests; /* "guests", "others" or NULL */
 };
 
 struct job {
@@ -56,6 +58,7 @@ struct job {
 	bool is_for_remains; /* nothing was found at the path */
 	struct wr earlier;
 	struct purge_personal personal;
+	struct purge_digests digests;
 	struct purge_plan *plan; /* NULL if no directory is or was above the path */
 };
 
@@ -221,22 +224,20 @@ static bool must_repeat(const json_t *answer)
 	return json_array_size(members) > 0;
 }
 
-/* Call it under the folder lock. */
-static bool is_by_other(void *arg, uint64_t inc)
+static enum err on_version(void *arg, struct inode_id file, const struct head *version)
 {
-	const struct job *job = arg;
-	const struct device_id author = node_author_device(host_node(job->folder->host), inc);
+	struct job *job = arg;
 
-	return !device_equal(&author, &job->daemon->device.pub);
+	return purge_digests_add(&job->digests, file, version);
 }
 
-static enum err make_plan(struct job *job, bool finds_sharers)
+static enum err make_plan(struct job *job, const struct purge_methods_request *request)
 {
 	struct host *h = job->folder->host;
 	struct purge_plan_config config = {.path = job->path,
 					   .listing = bytes_text(SIDES_FILE),
-					   .finds_sharers = finds_sharers,
-					   .is_by_other = is_by_other,
+					   .finds_sharers = !request->expected,
+					   .on_version = request->digests ? on_version : nullptr,
 					   .arg = job};
 
 	host_lock(h);
@@ -306,7 +307,6 @@ static void add_item(json_t *by_path, const struct purge_item *item)
 	}
 	add_to(file, "versions", item->versions);
 	add_to(file, "bytes", item->bytes);
-	add_to(file, "bytes_by_others", item->bytes_by_others);
 	add_to(file, "names", item->names);
 }
 
@@ -371,17 +371,15 @@ static json_t *plan_json(struct host *h, const struct purge_result *result)
 	json_t *kept = json_array();
 	bool exists = false;
 
-	json_t *plan =
-		json_pack("{s:i, s:i, s:i, s:o, s:b, s:b}", "versions", 0, "bytes", 0,
-			  "bytes_by_others", 0, "shared", sharers_json(result), "shared_more",
-			  result->has_more_sharers, "shared_unknown", result->is_sharing_unknown);
+	json_t *plan = json_pack("{s:i, s:i, s:o, s:b, s:b}", "versions", 0, "bytes", 0, "shared",
+				 sharers_json(result), "shared_more", result->has_more_sharers,
+				 "shared_unknown", result->is_sharing_unknown);
 
 	for (uint32_t k = 0; k < result->item_count; k++) {
 		const struct purge_item *item = &result->items[k];
 
 		add_to(plan, "versions", item->versions);
 		add_to(plan, "bytes", item->bytes);
-		add_to(plan, "bytes_by_others", item->bytes_by_others);
 		exists |= item->state != PURGE_ITEM_DELETED;
 		if (item->names && item->state != PURGE_ITEM_DELETED)
 			add_kept_names(h, item, kept);
@@ -558,6 +556,18 @@ static bool find_moved_save(struct folder *f, const struct purge_result *result,
 	return false;
 }
 
+/* Call it before the start, which makes the versions unreadable. */
+static void add_digests(const struct job *job, const char *whose, json_t *plan)
+{
+	const enum purge_digests_of choice =
+		strcmp(whose, "others") == 0 ? PURGE_DIGESTS_OF_OTHERS : PURGE_DIGESTS_OF_GUESTS;
+
+	if (choice == PURGE_DIGESTS_OF_GUESTS && !json_array_size(json_object_get(plan, "guests")))
+		return;
+	field_set(plan, "digests",
+		  purge_digests_compute(&job->digests, job->daemon, job->folder, choice));
+}
+
 static enum exits run_job(struct job *job, const struct purge_methods_request *request,
 			  json_t **ret, struct folders_say *say)
 {
@@ -565,7 +575,7 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	struct host *h = job->folder->host;
 	char digest[DIGEST_TEXT];
 	struct unstored moved;
-	enum err e = make_plan(job, !request->expected);
+	enum err e = make_plan(job, request);
 
 	if (e)
 		return explain(request->path, e, say);
@@ -589,6 +599,8 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	purge_other_paths_add(h, result->list, wr_view(&job->earlier), plan);
 	field_set(plan, "guests",
 		  purge_shares_list(job->daemon, job->folder, job->path, result->list));
+	if (request->digests && is_new)
+		add_digests(job, request->digests, plan);
 	tell_put(plan, "plan", digest);
 	field_set_flag(plan, "new", is_new);
 	field_set_flag(plan, "remains", job->is_for_remains);
@@ -630,7 +642,8 @@ static enum exits remove_own_copies(struct asked *a, const struct job *job, bool
 static enum exits on_purge(struct asked *a)
 {
 	const struct purge_methods_request request = {a->path, field_flag(a->parameters, "start"),
-						      method_text(a, "plan")};
+						      method_text(a, "plan"),
+						      method_text(a, "digests")};
 	struct job job = {.daemon = a->d,
 			  .folder = a->folder,
 			  .path = a->rest + strspn(a->rest, "/"),
@@ -649,6 +662,7 @@ static enum exits on_purge(struct asked *a)
 	purge_plan_free(job.plan);
 	wr_fini(&job.earlier);
 	purge_personal_fini(&job.personal);
+	purge_digests_fini(&job.digests);
 	return x;
 }
 
