@@ -216,6 +216,9 @@ static void take_directory(struct reading *r, const json_t *answer)
 		field_flag(answer, "reset") || json_array_size(json_object_get(answer, "entries"));
 	f->rules_hash = field_number(answer, "guest_rules");
 	f->has_personal = field_flag(answer, "personal");
+	if (f->mass_change && f->acceptances != field_number(answer, "acceptances"))
+		f->accepted_usec = r->now_usec;
+	f->acceptances = field_number(answer, "acceptances");
 	json_decref(f->mass_change);
 	f->mass_change = json_incref(json_object_get(answer, "mass_change"));
 	(void)snprintf(f->position, sizeof(f->position), "%s", field_text(answer, "next"));

@@ -22,6 +22,7 @@ struct exchange_folder {
 	json_t *clocks; /* the position up to which the changes have been read, or NULL */
 	uint64_t news; /* counts the replies of the feed that had changes */
 	json_t *mass_change; /* the name of its author, or NULL */
+	uint64_t accepted_usec; /* of the reading that has found a mass change accepted, or 0 */
 	uint64_t rules_hash; /* of the ignore rules that any guests have replaced */
 	uint64_t local_lookups; /* of files outside the folder, whose changes no feed reports */
 	bool has_personal; /* a member has a .env file that stays on its computer */
@@ -29,8 +30,8 @@ struct exchange_folder {
 	bool index_may_differ; /* git's index may have changed */
 	bool rules_differ; /* a rule file in the directory has changed */
 
-	char position[40]; /* in the feed; private, like the next two */
-	uint64_t adopted_rules_hash;
+	char position[40]; /* in the feed; private, like the next three */
+	uint64_t adopted_rules_hash, acceptances;
 	struct map *outside; /* the entries outside the directory that were asked for */
 };
 

@@ -7,6 +7,8 @@
 #include "os/path_field.h"
 #include "replica/tree/names.h"
 
+#define REFUSAL_STEM "undone rename"
+
 struct job {
 	struct exchange_folder *from, *to;
 	const char *guest;
@@ -209,8 +211,61 @@ static json_t *move_aside(const struct job *j)
 	return answer;
 }
 
+/* Compare an entry in the top directory of his folder with the text of a refusal. */
+static enum exchange_answer is_refusal(const struct job *j, struct bytes name, struct bytes text)
+{
+	const struct exchange_entry e =
+		exchange_tree_get(j->to->queue->trees.side[j->to->side], name);
+	auto_wr contents = {};
+
+	if (e.type != EXCHANGE_FILE)
+		return EXCHANGE_NO;
+	if (memchr(name.at, '/', name.len)) /* It is in a directory that has a similar name. */
+		return EXCHANGE_NO;
+	if (!names_is_dated(name))
+		return EXCHANGE_NO;
+	if (exchange_tree_is_unsaved(&e)) {
+		(void)snprintf(j->why, EXCHANGE_WHY, "the file is still being written");
+		return EXCHANGE_UNKNOWN;
+	}
+	if (e.size != text.len)
+		return EXCHANGE_NO;
+	if (!exchange_daemon_read(j->to->daemon, (struct exchange_file){j->to->name, &e}, &contents,
+				  j->why))
+		return EXCHANGE_NO; /* A second file is better than none. */
+	return bytes_equal(wr_view(&contents), text) ? EXCHANGE_YES : EXCHANGE_NO;
+}
+
+/* Write the file that explains a refusal, unless an interrupted attempt has done so.  Returns its
+ * path, which the caller frees, or NULL. */
+static char *write_refusal(const struct job *j, struct bytes text)
+{
+	const struct map *tree = j->to->queue->trees.side[j->to->side];
+	struct bytes name = bytes_text(REFUSAL_STEM), unused;
+
+	while (map_next(tree, name, true, &name, &unused) &&
+	       bytes_prefix(name, bytes_text(REFUSAL_STEM))) {
+		const enum exchange_answer answer = is_refusal(j, name, text);
+
+		if (answer == EXCHANGE_UNKNOWN)
+			return nullptr;
+		if (answer == EXCHANGE_YES)
+			return exchange_tree_join(name, bytes_text(""));
+	}
+	char *path = find_conflict_path(j, bytes_text(REFUSAL_STEM ".txt"));
+	json_t *o = exchange_folder_request(j->to, bytes_text(path));
+
+	field_set_number(o, "mode", 0644);
+	json_auto_t *answer = exchange_daemon_write(j->to->daemon, text, o, j->why);
+
+	if (answer)
+		return path;
+	free(path);
+	return nullptr;
+}
+
 /* Only a file can be listed as a conflict, so write one that explains the refusal.  It goes into
- * his folder, and crosses like any other copy. */
+ * his folder, and crosses like any other copy.  The rename is undone only once it is listed. */
 static json_t *explain_refusal(const struct job *j)
 {
 	static const char *const reasons[] = {
@@ -223,7 +278,6 @@ static json_t *explain_refusal(const struct job *j)
 		[EXCHANGE_REFUSED_AS_READER] = "the guest may only read",
 	};
 	const struct exchange_action *a = j->action;
-	auto_free char *path = find_conflict_path(j, bytes_text("undone rename.txt"));
 	auto_free char *text = nullptr;
 
 	if (asprintf(&text,
@@ -233,14 +287,30 @@ static json_t *explain_refusal(const struct job *j)
 		     j->guest, (int)a->was.len, (const char *)a->was.at, (int)a->from.len,
 		     (const char *)a->from.at, reasons[a->refusal]) < 0)
 		(void)exchange_tree_need(nullptr);
-	json_t *o = exchange_folder_request(j->to, bytes_text(path));
+	auto_free char *path = write_refusal(j, bytes_text(text));
 
-	field_set_number(o, "mode", 0644);
-	json_t *answer = exchange_daemon_write(j->to->daemon, bytes_text(text), o, j->why);
+	return path ? mark_conflict(j, bytes_text(path)) : nullptr;
+}
 
-	if (answer)
-		json_decref(mark_conflict(j, bytes_text(path)));
-	return answer;
+/* Return true if a removal was waiting when a member accepted the guest's mass deletion. */
+static bool is_accepted(const struct job *j)
+{
+	struct bytes pending;
+
+	if (j->action->to != EXCHANGE_OURS)
+		return false;
+	if (!map_get(j->from->queue->pending, j->action->path, &pending))
+		return false;
+	return exchange_queue_pending(pending).since_usec <= j->from->accepted_usec;
+}
+
+/* The stamp of a directory alone matches only if it is empty. */
+static json_t *remove_entry(const struct job *j)
+{
+	json_t *o = request_for(j->to, j->action->path, &j->action->target);
+
+	field_set_flag(o, "intended", is_accepted(j)); /* The members are not asked twice. */
+	return ask(j, "delete", o);
 }
 
 static json_t *run(const struct job *j)
@@ -259,9 +329,8 @@ static json_t *run(const struct job *j)
 		return set_attributes(j);
 	if (a->verb == EXCHANGE_MARK)
 		return mark_conflict(j, a->path);
-	/* The stamp of a directory alone matches only if it is empty. */
 	if (a->verb == EXCHANGE_REMOVE)
-		return ask(j, "delete", request_for(j->to, a->path, &a->target));
+		return remove_entry(j);
 	assert(a->verb == EXCHANGE_CREATE || a->verb == EXCHANGE_REPLACE);
 	return create(j);
 }

@@ -279,6 +279,7 @@ static void hide_devices(const json_t *answer)
 static json_t *forward(const struct web_call *call)
 {
 	field_set_flag(call->parameters, "protect_settings", true);
+	(void)json_object_del(call->parameters, "intended"); /* It would prevent an alert. */
 	field_set(call->parameters, "via", web_call_person(call, call->login));
 	json_t *answer = web_backend_call(call->backend, call->method,
 					  json_incref(call->parameters), call->fd, true);

@@ -126,7 +126,8 @@ def an_edit_follows_a_rename_that_arrives_later(make):
 
 
 @pytest.mark.slow(4)
-def a_rename_out_of_a_rule_is_undone_and_listed(make):
+@pytest.mark.parametrize("killed", ["exchange", "daemon"])
+def a_rename_out_of_a_rule_is_undone_and_listed(make, killed):
     """The note quotes the new path, so the shim delays its version, as a busy disk does."""
     ann = make("ann")
     flag = ann.home + "/data/hold"
@@ -140,7 +141,16 @@ def a_rename_out_of_a_rule_is_undone_and_listed(make):
         write(s.theirs(website, "new"), b"his")
     eventually(lambda: "shim: holding a read" in ann.log_text(), what="the note's ingestion")
     assert not ann.json("conflicts", ann.folder_name)["conflicts"]
-    os.unlink(flag)
+    if killed == "exchange":
+        s.kill()
+        os.unlink(flag)
+    else:
+        exchange = s.pid()
+        ann.kill()
+        eventually(lambda: ann.ended(exchange), what="the end of the exchange")
+        os.unlink(flag)
+        ann.unmount()
+        ann.start()
     for device in s.owner, s.guest:
         eventually(lambda: len(device.json("conflicts", device.folder_name)["conflicts"]) == 1)
     note, = s.owner.json("conflicts", s.owner.folder_name)["conflicts"]
@@ -148,6 +158,8 @@ def a_rename_out_of_a_rule_is_undone_and_listed(make):
     eventually(lambda: read(s.ours("site/new")) == b"his")
     s.await_equal([".peerfsignore"])
     assert not os.path.exists(s.theirs(website)) and read(s.theirs("site/page")) == b"page"
+    assert [name for name in os.listdir(s.theirs()) if "undone" in name] == [
+        os.path.basename(note["path"])]
 
 
 @pytest.mark.slow(5)

@@ -314,6 +314,7 @@ static enum err remove_tree(struct asked *a, struct deletion *d)
 		struct event ev = {
 			.kind = item->is_dir ? EV_RMDIR : EV_UNLINK,
 			.by_daemon = true,
+			.is_intended = field_flag(a->parameters, "intended"),
 			.name = {item->parent, bytes_text((const char *)d->names.at + item->name)}};
 
 		d->edit.at = (struct place){ev.name.dir, ev.name.name};

@@ -8,6 +8,7 @@
  */
 #include "daemon/rpc/edit/tree_feed.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "codec/personal_copy.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
@@ -258,6 +259,22 @@ static void add_mass_change(struct asked *a, struct node *n)
 			field_set(a->result, "mass_change", tell_text(members[i].name));
 }
 
+/* Return a number that changes whenever a device's alert is accepted. */
+static uint64_t hash_acceptances(struct view *v)
+{
+	struct alert_author author;
+	uint64_t hash = 0;
+
+	for (bool has_more = alert_rows_next_author(v, nullptr, &author); has_more;) {
+		const struct device_id device = author.device;
+
+		if (author.accepted_through)
+			hash = hash_xxh(BYTES_OF(device.b), hash ^ author.accepted_through);
+		has_more = alert_rows_next_author(v, &device, &author);
+	}
+	return hash & INT64_MAX;
+}
+
 /* Return true if the tree has all changes of a connected member, or if there is no other member. */
 static bool has_caught_up(struct node *n)
 {
@@ -306,6 +323,7 @@ static enum err answer_feed(struct asked *a, struct reply *r)
 	field_set_number(a->result, "incarnation", node_start_incarnation(r->node));
 	field_set(a->result, "clocks", guest_delay_position(r->node));
 	add_mass_change(a, r->node);
+	field_set_number(a->result, "acceptances", hash_acceptances(r->view));
 	if (field_flag(a->parameters, "members"))
 		field_set_flag(a->result, "caught_up", has_caught_up(r->node));
 	enum err e = describe(r, &r->top, top);
