@@ -7,6 +7,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/hostrebuild.h"
 #include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/gc/node_thin_early.h"
 #include "replica/parts/load/node_backfill.h"
 
 void spot_refresh(struct spot_of *p)
@@ -18,6 +19,7 @@ void spot_refresh(struct spot_of *p)
 	struct node *n = host_node(p->f->host);
 
 	node_keeping(n, &p->keeping);
+	p->keeping.no_room &= !node_thin_early_expects_space(n);
 	node_counts(n, &p->counts);
 	p->count = node_members(n, p->members, MEMBERS_MAX);
 	p->idle = node_idle(n);

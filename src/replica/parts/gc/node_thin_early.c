@@ -26,6 +26,7 @@
 
 constexpr uint64_t ANSWER_USEC = 20 * SECOND_USEC;
 constexpr uint64_t SETTLE_USEC = 45 * SECOND_USEC; /* btrfs shows freed space after 30 seconds */
+constexpr uint64_t EXPECT_USEC = 60 * SECOND_USEC; /* longer than either of them */
 constexpr uint64_t PAUSE_MIN_USEC = 2 * SECOND_USEC;
 constexpr uint64_t PAUSE_MAX_USEC = 900 * SECOND_USEC;
 constexpr uint32_t STEP_VERSIONS = 128; /* their marks take 4 KiB of the journal */
@@ -40,6 +41,7 @@ struct node_thin_early {
 	uint64_t answers_usec; /* when WAITS ends at the latest */
 	uint64_t pause_usec, paused_until_usec; /* after an attempt that has freed nothing */
 	uint64_t settles_usec; /* I2 */
+	uint64_t expects_usec; /* when node_thin_early_expects_space() ends, or 0 */
 	struct dot expiry_cursor;
 	/* Of the last survey: */
 	struct early_survey survey;
@@ -201,12 +203,35 @@ static void expire_marks(struct node *n, int64_t cutoff_ms)
 		n->step.acts->bad = true;
 }
 
+/* Repeated attempts must not withdraw an alarm again and again. */
+static void expect_space(struct node *n)
+{
+	if (!n->thin_early->pause_usec)
+		n->thin_early->expects_usec = n->now + EXPECT_USEC;
+}
+
+void node_thin_early_note_lack(struct node *n)
+{
+	if (!may_survey(n))
+		return;
+	if (!thin_marks_latest_ms(
+		    n->view)) /* Only a survey can tell whether thinning helps here. */
+		return;
+	expect_space(n);
+}
+
+bool node_thin_early_expects_space(const struct node *n)
+{
+	return n->thin_early->expects_usec > 0;
+}
+
 static void pause_attempts(struct node *n, uint64_t rest_usec)
 {
 	struct node_thin_early *t = n->thin_early;
 
 	t->pause_usec = MIN(MAX(2 * t->pause_usec, PAUSE_MIN_USEC), PAUSE_MAX_USEC);
 	t->paused_until_usec = n->now + MAX(t->pause_usec, rest_usec);
+	t->expects_usec = 0;
 }
 
 static void take_survey(struct node *n, const struct thin_early_round *round)
@@ -221,6 +246,7 @@ static void take_survey(struct node *n, const struct thin_early_round *round)
 	}
 	if (t->planned && earliest_usec <= n->now) {
 		t->state = ASKS;
+		expect_space(n);
 		return;
 	}
 	if (t->planned) {
@@ -347,16 +373,24 @@ static enum err mark_some(struct node *n)
 	t->state = COUNTS;
 	t->settles_usec = n->now + SETTLE_USEC; /* I2 */
 	t->pause_usec = t->paused_until_usec = 0;
+	expect_space(n);
 	return ERR_OK;
 }
 
-static uint64_t deadline(const struct node *n)
+static uint64_t state_deadline(const struct node *n)
 {
 	const struct node_thin_early *t = n->thin_early;
 
 	if (t->state == WAITS)
 		return node_exposure_is_waiting(n) ? t->answers_usec : 0;
 	return t->state == IDLE || t->state == ANSWERED ? UINT64_MAX : 0;
+}
+
+static uint64_t deadline(const struct node *n)
+{
+	const uint64_t expects_usec = n->thin_early->expects_usec;
+
+	return MIN(state_deadline(n), expects_usec ? expects_usec : UINT64_MAX);
 }
 
 static enum err advance(struct node *n)
@@ -385,7 +419,9 @@ static enum err advance(struct node *n)
 
 static enum err tick(struct node *n)
 {
-	if (deadline(n) > n->now)
+	if (n->thin_early->expects_usec <= n->now)
+		n->thin_early->expects_usec = 0;
+	if (state_deadline(n) > n->now)
 		return ERR_OK;
 	/* Notices and marks need the journal.  A round that finds the disk still full starts again.
 	 */
@@ -422,6 +458,7 @@ static void note_step(struct node *n, const struct event *ev)
 	if (ev->kind != EV_POLICY || node_full_is_short(n))
 		return;
 	t->settles_usec = t->pause_usec = t->paused_until_usec = 0; /* I2 */
+	t->expects_usec = 0;
 	/* Other keepers may now drop versions on this one's receipts, which outdates their answers.
 	 */
 	give_up(n);

@@ -31,6 +31,12 @@ void node_thin_early_review(struct node *n, const struct thin_early_round *round
 /* Return true if the last survey has found a version that could go. */
 bool node_thin_early_has_prospects(const struct node *n);
 
+/* Report that this device has begun to lack space. */
+void node_thin_early_note_lack(struct node *n);
+/* Return true while thinning is likely to end the lack of space, so that nobody need be told.  That
+ * lasts until an attempt fails, and for at most a minute without progress. */
+bool node_thin_early_expects_space(const struct node *n);
+
 /* Get the files that have lost versions in the past week.  Returns when that last happened, or 0.
  */
 int64_t node_thin_early_losses(struct node *n, struct history_costs_top *ret);

@@ -39,6 +39,7 @@
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_heard.h"
+#include "replica/parts/gc/node_thin_early.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_exempt.h"
@@ -905,6 +906,8 @@ static bool is_full(const struct node *n)
 
 	if (mirror_is_helper(&n->mirror))
 		return node_cache_streaming(n) != CACHE_STORES;
+	if (node_thin_early_expects_space(n))
+		return false;
 	return lacks_room(n) && (limits->fell_short || limits->policy.backlog);
 }
 
@@ -913,6 +916,8 @@ static void note_step(struct node *n, const struct event *ev)
 	n->cache->limits.is_helper = mirror_is_helper(&n->mirror);
 	if (n->cache->limits.is_keeper != n->keep->keeps)
 		cache_set_keeper(&n->cache->limits, n->keep->keeps);
+	if (!n->cache->no_room && lacks_room(n))
+		node_thin_early_note_lack(n);
 	node_stores_end_step(n, ev, n->keep->keeps && is_full(n));
 	if (node_contact_end_step(n, ev))
 		node_cache_keepers_changed(n);

@@ -226,6 +226,60 @@ static void test_nothing_goes_unless_that_is_enough(void **)
 	}
 }
 
+/* Let time pass, and count the seconds in which the workstation is told that the NAS is full. */
+static uint32_t count_full_seconds(uint32_t seconds)
+{
+	const struct device_id *keeper = &nas->config.device.pub;
+	uint32_t count = 0;
+
+	for (; seconds > 0; seconds--) {
+		pass(1000);
+		count += keepers_contact(workstation->node->keepers, keeper)->store == STORE_FULL;
+	}
+	return count;
+}
+
+static void add_file_to_full_nas(const char *name, uint32_t saves_needed)
+{
+	pass(MINUTE_MS);
+	set_free_space(nas, KEEP_FREE - (saves_needed - 1) * (uint64_t)FILE_BYTES);
+	(void)pair_put(workstation, name, fresh());
+	pass(2000);
+	set_free_space(nas, KEEP_FREE - (saves_needed - 1) * (uint64_t)FILE_BYTES);
+}
+
+static void test_a_keeper_is_not_called_full_while_thinning_makes_space(void **)
+{
+	(void)begin(0);
+	save(BY_RENAME, 18);
+	add_file_to_full_nas("thesis", 1);
+	(void)count_full_seconds(10); /* The first time, only a survey shows that thinning helps. */
+	expect(nas, "..################");
+	assert_int_equal(count_full_seconds(30), 0);
+	set_free_space(nas, ROOMY);
+
+	add_file_to_full_nas("paper", 1);
+	assert_int_equal(count_full_seconds(40), 0);
+	expect(nas, "....##############");
+	set_free_space(nas, ROOMY);
+
+	add_file_to_full_nas("film", 10); /* All its history is not enough. */
+	(void)count_full_seconds(10);
+	assert_int_equal(count_full_seconds(200), 200);
+	end();
+}
+
+static void test_a_keeper_is_called_full_if_the_space_does_not_come(void **)
+{
+	(void)begin(0);
+	save(BY_RENAME, 13);
+	add_file_to_full_nas("thesis", 1);
+	(void)count_full_seconds(75);
+	expect(nas, "..###########");
+	assert_int_equal(count_full_seconds(200), 200);
+	end();
+}
+
 static void test_the_manifest_nodes_of_the_waiting_files_are_fetched_first(void **)
 {
 	static uint8_t thesis[(MANIFEST_ROOT_MAX + 1) * FILE_BYTES];
@@ -493,6 +547,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_as_much_goes_as_is_needed_and_a_new_index_agrees),
 		cmocka_unit_test(test_nothing_goes_unless_that_is_enough),
+		cmocka_unit_test(test_a_keeper_is_not_called_full_while_thinning_makes_space),
+		cmocka_unit_test(test_a_keeper_is_called_full_if_the_space_does_not_come),
 		cmocka_unit_test(test_the_manifest_nodes_of_the_waiting_files_are_fetched_first),
 		cmocka_unit_test(test_the_last_version_of_an_hour_goes_last_and_midnight_stays),
 		cmocka_unit_test(test_deletions_and_overwrites_of_another_device_stay),
