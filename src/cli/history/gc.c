@@ -237,8 +237,8 @@ static enum exits outcome(json_t *result, bool has_spared)
 		return client_fail(
 			EXIT_PARTLY,
 			"some old versions of \"%s\" were kept, because their replacements have "
-			"not arrived. To erase them for good, add --force",
-			name);
+			"not arrived. To see what they wait for, run: peerfs status %s",
+			name, output_quote(name));
 	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
 		blocked |= field_number(retained, reasons[i]) > 0;
 	return blocked ? client_fail(EXIT_PARTLY, "some old versions of \"%s\" cannot be freed yet",

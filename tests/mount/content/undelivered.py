@@ -99,7 +99,7 @@ def the_last_whole_state_outlives_the_laptop(make, workload):
     desk.run("restore", "--unreadable", "docs", code=0 if workload == "overwrite" else 3)
     os.rename(desk.path("work"), desk.path("broken"))
     desk.run(*ERASE, code=3)
-    assert "add --force" in desk.error
+    assert "peerfs status docs" in desk.error and "--force" not in desk.error
     desk.stop()
     desk.run("fsck", "docs", "--rebuild", code=None)
     desk.start()
@@ -176,7 +176,8 @@ def a_full_keeper_can_give_the_held_versions_up(make):
     nas.run("config", "set", "folder.docs.keep_free", "1000T")
     eventually(lambda: nas.status()["streaming"], what="the lack of space")
     replace(laptop, nas, "gzip")
-    assert "--older-than 0 --force" in nas.run(*ERASE, code=3)
+    said = nas.run(*ERASE, code=3) + nas.error
+    assert "what they wait for: peerfs status docs" in said and "--force" not in said
     assert nas.json(*ERASE, "--force")["folders"][0]["erased"] >= 4 * MIB
 
 
