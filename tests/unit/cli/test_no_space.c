@@ -29,6 +29,8 @@
 /* On the other device, "films" may be the name of somebody else's folder. */
 #define THERE_COMMANDS "peerfs status;peerfs store move films DIR;"
 #define HISTORY(held) ",'space':{'total':1000,'history':900,'retained':{" held "}}"
+#define COSTLIEST ",'space':{'costliest':[{'path':'run/last.pt'},{'path':'raw cut.mov'}]}"
+#define COSTLIEST_TEXT "the most space: run/last.pt, 'raw cut.mov'."
 #define LOW_CACHE MEMBERS(KEEPER("desk", "")) ",'keepers':1,'no_room':true" SAFETY("'copies':2")
 #define LOW_COMMANDS "peerfs config set folder.films.keep_free SIZE;peerfs store move films DIR;"
 
@@ -103,6 +105,12 @@ static const struct {
 	 "cache_full note;", "the current contents of 2 recently used files do not fit",
 	 "peerfs du films;"},
 	{LOW_CACHE, "low_space warning;", "no free space beyond keep_free", LOW_COMMANDS},
+	{LOW_CACHE COSTLIEST, "low_space warning;", COSTLIEST_TEXT, LOW_COMMANDS},
+	{FULL_HERE COSTLIEST, "not_copying error;", COSTLIEST_TEXT, HERE_COMMANDS},
+	{MEMBERS(KEEPER("desk", "")) ",'keepers':1,'disk_full':true" SAFETY("'copies':2") COSTLIEST,
+	 "disk_full error;", COSTLIEST_TEXT,
+	 "peerfs evict PATH;df -h '';peerfs store move films DIR;"
+	 "peerfs gc films --older-than 0;"},
 	{LOW_CACHE HISTORY(""), "low_space warning;", "To erase removed files",
 	 LOW_COMMANDS "peerfs gc films --older-than 0;"},
 	{MEMBERS("") STOPPED ",'keepers':0", "not_copying error;", "stopped copying",

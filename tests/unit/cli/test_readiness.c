@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_ready.h"
+#include "cli/watch/tray.h"
 #include "os/field.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -250,6 +251,20 @@ static void files_that_keep_changing_are_named(void **state)
 		"peerfs wait f --ready");
 }
 
+static void the_tray_has_no_tick_while_such_a_file_is_missing(void **)
+{
+	json_auto_t *status = json_pack("{s:[o, o]}", "folders", diagnosed("a", IDLE),
+					diagnosed("b", "'rewritten_files':['model.pt']"));
+	struct tray tray = {.fd = -1};
+
+	show_ready_set_computer(status);
+	tray_update(&tray, status);
+	assert_string_equal(field_text(tray.wanted, "state"), "quiet");
+	assert_string_equal(field_text(tray.wanted, "text"),
+			    "b: Not downloaded yet: 1 file that keeps changing");
+	tray_fini(&tray);
+}
+
 static void the_first_state_wins_across_folders(void **state)
 {
 	static const char *const rows[][3] = {
@@ -282,6 +297,7 @@ int main(void)
 		cmocka_unit_test(the_verdict_shows_the_same_decision),
 		cmocka_unit_test(the_words_for_a_folder),
 		cmocka_unit_test(files_that_keep_changing_are_named),
+		cmocka_unit_test(the_tray_has_no_tick_while_such_a_file_is_missing),
 		cmocka_unit_test(the_first_state_wins_across_folders),
 	};
 
