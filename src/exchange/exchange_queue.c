@@ -94,9 +94,13 @@ static void put_pending(struct exchange_queue *q, struct bytes path,
 static bool restarts_wait(const struct exchange_pending *p, const struct exchange_entry *old,
 			  const struct exchange_entry *entry, const struct exchange_entry *base)
 {
+	if (old->type && !entry->type) /* A save may remove a held-back file for a moment. */
+		return true;
+	if (exchange_plan_is_unchanged(entry, base))
+		return false;
 	if (!p->is_change) /* It is the first change since the last action. */
 		return true;
-	if (!old->type != !entry->type) /* The entry has appeared or disappeared. */
+	if (!old->type && entry->type) /* The entry has appeared. */
 		return true;
 	if (!base->type &&
 	    exchange_tree_is_unsaved(old)) /* A new file has got its first version. */
@@ -124,7 +128,9 @@ static void lower_horizon(struct exchange_queue *q, struct bytes path,
 	const struct closing closing = closing_of(q, path);
 	struct exchange_horizon *horizon = &q->sweep.horizons[closing.side];
 
-	if (!closing.saved || p->failures)
+	if (!closing.saved)
+		return;
+	if (p->failures) /* A file that cannot cross blocks no other. */
 		return;
 	if (!horizon->saved || closing.saved < horizon->saved)
 		*horizon = (struct exchange_horizon){closing.saved, p->due_usec};
@@ -139,8 +145,7 @@ static void mark(struct exchange_queue *q, enum exchange_side side, struct bytes
 	const bool is_change = !exchange_plan_is_unchanged(&entry, &base);
 	struct exchange_pending p = get_pending(q, path, now_usec);
 
-	/* A save may remove a held-back file for a moment, which must not end its hold. */
-	if ((old->type && !entry.type) || (is_change && restarts_wait(&p, old, &entry, &base)))
+	if (restarts_wait(&p, old, &entry, &base))
 		p.due_usec = now_usec + EXCHANGE_SETTLE_USEC;
 	else
 		p.due_usec = MIN(p.due_usec, now_usec + EXCHANGE_SETTLE_USEC);
@@ -354,7 +359,9 @@ static bool keep_holds(struct exchange_queue *q, const struct exchange_action *a
 {
 	auto_exchange_walk below = {q->trees.side[EXCHANGE_OURS], .dir = a->from};
 
-	if (a->to != EXCHANGE_OURS || a->verb != EXCHANGE_RENAME)
+	if (a->to != EXCHANGE_OURS)
+		return true;
+	if (a->verb != EXCHANGE_RENAME)
 		return true;
 	while (exchange_tree_walk(&below)) {
 		const struct bytes path = bytes_text(below.path);
@@ -486,8 +493,9 @@ static bool take_action(struct exchange_queue *q, struct bytes path, struct exch
 	/* Each path in a directory leads to its move, which must not fail once for each of them. */
 	const bool is_for_other = a->was.len && !bytes_equal(a->path, path);
 	const struct exchange_pending other = get_pending(q, a->path, began);
+	const bool awaits_retry = other.failures && other.due_usec > began;
 
-	if (is_for_other && other.failures && other.due_usec > began) {
+	if (is_for_other && awaits_retry) {
 		postpone(q, path, a->to, other.why, began);
 		return true;
 	}
@@ -579,8 +587,11 @@ static bool defer(struct exchange_queue *q, const struct exchange_visit *v)
 
 static bool copies_file(const struct exchange_action *a)
 {
-	return (a->verb == EXCHANGE_CREATE || a->verb == EXCHANGE_REPLACE) &&
-	       a->source.type == EXCHANGE_FILE && a->phase == EXCHANGE_WRITES;
+	if (a->phase != EXCHANGE_WRITES) /* His ignore rules cross before all other files. */
+		return false;
+	if (a->source.type != EXCHANGE_FILE)
+		return false;
+	return a->verb == EXCHANGE_CREATE || a->verb == EXCHANGE_REPLACE;
 }
 
 static bool visit(struct exchange_queue *q, const struct exchange_visit *v)

@@ -392,12 +392,21 @@ static void print_why(const json_t *answer)
 		output_say("  an older %s is on this computer. To open it, run: %s",
 			   field_is(answer, "type", "dir") ? "complete state" : "version",
 			   field_text(answer, "older_version_command"));
+	if (print_obstacles(answer))
+		return;
+	if (names_keeper)
+		return;
+	if (awaits_copy)
+		return;
+	if (awaits_guest)
+		return;
+	if (awaits_team)
+		return;
 	/* For a directory, the daemon does not look for the devices that have its files. */
-	if (!print_obstacles(answer) && !names_keeper && !awaits_copy && !awaits_guest &&
-	    !awaits_team &&
-	    !(field_is(answer, "type", "dir") &&
-	      field_number(answer, "local") < field_number(answer, "size")))
-		output_say("  nothing blocks it");
+	if (field_is(answer, "type", "dir") &&
+	    field_number(answer, "local") < field_number(answer, "size"))
+		return;
+	output_say("  nothing blocks it");
 }
 
 /* Print a line about the files under key, if there are any.  The text follows "is" or "are". */

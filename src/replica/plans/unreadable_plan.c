@@ -53,15 +53,20 @@ static enum err fetch_error(const struct unreadable_plan *p, struct node *n, str
 
 	if (e != ERR_UNREACHABLE && e != ERR_NODATA)
 		return e;
-	if (!cache_is_at_keep_free(
-		    node_cache_limits(n))) /* A restore may use a keeper's reserve. */
+	/* A restore may use a keeper's reserve. */
+	if (!cache_is_at_keep_free(node_cache_limits(n)))
 		return ERR_UNREACHABLE;
 	if (!node_has_member_session(n))
 		return ERR_UNREACHABLE;
 	const struct verdict_sources sources = verdict_sources(n, p->file.file, version);
 
-	return sources.has_author || sources.has_keeper || sources.has_candidate ? ERR_NOSPC
-										 : ERR_UNREACHABLE;
+	if (sources.has_author)
+		return ERR_NOSPC;
+	if (sources.has_keeper)
+		return ERR_NOSPC;
+	if (sources.has_candidate)
+		return ERR_NOSPC;
+	return ERR_UNREACHABLE;
 }
 
 static void note_sources(struct unreadable_plan *p, struct node *n)

@@ -128,12 +128,15 @@ static NOINLINE bool is_trashed(struct node *n, const struct past_entry *x)
 	struct past_dir parent;
 	struct bytes name;
 
-	if (!x->moved || view_path(node_view(n), x->inode, path, sizeof(path)))
+	if (!x->moved)
+		return false;
+	if (view_path(node_view(n), x->inode, path, sizeof(path))) /* It has been removed since. */
 		return false;
 	if (trash_path_level(bytes_text(path)) == TRASH_OUTSIDE)
 		return false;
-	if (past_path_parent(node_view(n), path, &parent, &name) ||
-	    past_lookup(node_view(n), &parent, name, PAST_NOW, &now))
+	if (past_path_parent(node_view(n), path, &parent, &name))
+		return true;
+	if (past_lookup(node_view(n), &parent, name, PAST_NOW, &now))
 		return true;
 	return now.from_t <= x->until.t;
 }
@@ -145,7 +148,9 @@ static bool never_had_contents(struct node *n, const struct past_dir *dir,
 {
 	struct past_versions list = {0};
 
-	if (x->type != TYPE_FILE || x->until_ms - x->from_ms > SAVES_STEP_MS)
+	if (x->type != TYPE_FILE)
+		return false;
+	if (x->until_ms - x->from_ms > SAVES_STEP_MS)
 		return false;
 	const enum err e = past_versions(node_view(n), dir, past_name(x), &list);
 
@@ -168,7 +173,9 @@ static void add_ended(struct node *n, const struct past_dir *dir, const struct p
 
 	if (subdirectory && (is_replaced || (x->moved && !in_trash)))
 		return;
-	if (!x->moved && !is_replaced && never_had_contents(n, dir, x))
+	const bool is_removed = !x->moved && !is_replaced;
+
+	if (is_removed && never_had_contents(n, dir, x))
 		return;
 	json_t *o = ended_json(n, x);
 
@@ -405,6 +412,23 @@ static enum err add_conflict_versions(struct host *h, const struct past_dir *par
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
+static bool ends_version(const struct past_entry *end, const struct past_version *version)
+{
+	if (end->until_ms != version->until_ms)
+		return false;
+	return inode_equal(end->inode, version->inode);
+}
+
+/* Return true if the device that has written the next version has replaced a version with it. */
+static bool is_replaced_by(const struct past_version *version, const struct past_version *next)
+{
+	if (!next)
+		return false;
+	if (version->state != PAST_REPLACED)
+		return false;
+	return next->dot.inc == version->by;
+}
+
 /* Name the person for whom a device has ended each version of a name.  The history has that only
  * for the entry that has lost the name, or for the one that has taken it. */
 static void add_enders(struct node *n, const struct past_dir *parent, struct bytes name,
@@ -421,9 +445,9 @@ static void add_enders(struct node *n, const struct past_dir *parent, struct byt
 			continue;
 		while (!e && end.until_ms > p->until_ms)
 			e = past_before(node_view(n), parent, name, end.until, &end);
-		if (!e && end.until_ms == p->until_ms && inode_equal(end.inode, p->inode))
+		if (!e && ends_version(&end, p))
 			ender = stored_for_end(n, &end);
-		if (!ender.is_set && next && p->state == PAST_REPLACED && next->dot.inc == p->by)
+		if (!ender.is_set && is_replaced_by(p, next))
 			ender = stored_for_version(n, next);
 		add_stored_for(json_array_get(list, i), "by_stored_for", ender);
 		yield_point(node_view(n), 2);

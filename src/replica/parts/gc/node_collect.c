@@ -631,6 +631,15 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 	return lifetime;
 }
 
+static bool may_survey_for_thinning(const struct job *job)
+{
+	if (job->kind != JOB_BACKGROUND)
+		return false;
+	if (job->request.reclaim_bytes) /* It needs the same field of the marks as a survey. */
+		return false;
+	return !job->release;
+}
+
 static enum err begin_round(struct node *n)
 {
 	struct job *job = &n->collect->job;
@@ -638,7 +647,7 @@ static enum err begin_round(struct node *n)
 	job->wants_count = job->wants_settled = job->wants_lost = 0;
 	job->round_usec = n->step.now;
 	job->steps = 0;
-	if (job->kind == JOB_BACKGROUND && !job->request.reclaim_bytes && !job->release)
+	if (may_survey_for_thinning(job))
 		node_thin_early_prepare(n, &job->config);
 	job->round = collect_new(&job->config);
 	return job->round ? ERR_OK : fail(ERR_NOMEM);
@@ -914,17 +923,28 @@ static enum err get_nodes(struct node *n)
 	return ERR_OK;
 }
 
+/* Return true if the round that has ended could have freed more with further manifest nodes. */
+static bool needs_missing_nodes(const struct job *job)
+{
+	if (job->result.bytes[COLLECT_UNREAD])
+		return true;
+	if (job->result.delays_purge)
+		return true;
+	if (!job->wants_count)
+		return false;
+	/* An expired version that stays keeps its blocks on helpers, even if none is here. */
+	if (job->result.has_predecessors)
+		return true;
+	/* A stopped keeper may lack the nodes of the very files that it must make room for. */
+	return job->config.early && job->config.early->count;
+}
+
 static enum err end_round(struct node *n)
 {
 	const struct job *job = &n->collect->job;
 
 	take_result(n);
-	/* A stopped keeper may lack the nodes of the very files that it must make room for. */
-	const bool could_thin = job->config.early && job->config.early->count && job->wants_count;
-	/* An expired version that stays keeps its blocks on helpers, even if none is here. */
-	const bool needs_nodes = could_thin || job->result.bytes[COLLECT_UNREAD] ||
-				 job->result.delays_purge ||
-				 (job->result.has_predecessors && job->wants_count);
+	const bool needs_nodes = needs_missing_nodes(job);
 
 	/* Somebody who needs space does not wait for the network.  A later round fetches. */
 	if (needs_nodes && job->kind == JOB_BACKGROUND && job->request.reclaim_bytes)
@@ -1061,9 +1081,11 @@ static void schedule_if_full(struct node *n, const struct event *ev)
 	const bool has_news = c->is_full && (ev->kind == EV_UP || c->touched);
 
 	/* Thinning early can end the stop before anybody is alarmed. */
-	if ((c->is_full && !was_full) || (has_news && node_thin_early_has_prospects(n)))
+	if (c->is_full && !was_full)
 		schedule(n, DELAY_MIN_USEC);
-	else if (c->is_full != was_full || has_new_order || has_news)
+	if (has_news && node_thin_early_has_prospects(n))
+		schedule(n, DELAY_MIN_USEC);
+	if (c->is_full != was_full || has_new_order || has_news)
 		schedule(n, MIN(delay_usec(n), START_USEC));
 }
 

@@ -153,14 +153,17 @@ static struct witness *find_witness(const struct node_exposure *x, const struct 
 
 bool node_exposure_absent_obey(struct node *n)
 {
-	if (stable_awaits_former_members(
-		    n->stable)) /* Their missing changes may build on anything. */
+	/* Their missing changes may build on anything. */
+	if (stable_awaits_former_members(n->stable))
 		return false;
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
 		const struct roster_member *m = roster_at(n->roster, k);
 
-		if (core_is_other_member(n, m) && !node_exposure_would_ask(n, &m->device) &&
-		    !node_notices_are_obeyed_by(n, &m->device))
+		if (!core_is_other_member(n, m))
+			continue;
+		if (node_exposure_would_ask(n, &m->device)) /* It is present. */
+			continue;
+		if (!node_notices_are_obeyed_by(n, &m->device))
 			return false;
 	}
 	return true;
@@ -176,7 +179,9 @@ static enum err list_present(struct node *n, struct wr *present)
 	for (uint32_t k = 0; x->witnesses && k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 
-		if (!is_asked(p) || find_witness(x, &p->device))
+		if (!is_asked(p))
+			continue;
+		if (find_witness(x, &p->device)) /* It has several sessions. */
 			continue;
 		if (x->count + 1 == THINNING_PRESENT_MAX)
 			break;
@@ -221,7 +226,13 @@ static enum err take_answer(struct node *n, const struct peer *from, const struc
 	struct node_exposure *x = n->exposure;
 	struct witness *witness = find_witness(x, &from->device);
 
-	if (!x->number || m->number != x->number || !witness || witness->has_answered)
+	if (!x->number) /* No question is open. */
+		return ERR_OK;
+	if (m->number != x->number) /* It answers an earlier question. */
+		return ERR_OK;
+	if (!witness) /* The sender was not asked. */
+		return ERR_OK;
+	if (witness->has_answered)
 		return ERR_OK;
 	const struct vector *exposed = vector_join(x->exposed, m->vector);
 
@@ -249,7 +260,9 @@ enum err node_exposure_on_message(struct node *n, struct event *ev)
 	const struct peer *from = spread_find(n->spread, ev->peer);
 	struct thinning_wire m;
 
-	if (!from || from->joining)
+	if (!from)
+		return fail(ERR_MALFORMED);
+	if (from->joining) /* It is no member yet. */
 		return fail(ERR_MALFORMED);
 	enum err e = thinning_wire_decode(ev->body, &m);
 
@@ -271,6 +284,14 @@ bool node_exposure_is_waiting(const struct node *n)
 	return false;
 }
 
+static bool is_exposed(struct node *n, struct where bundle)
+{
+	if (vector_get(n->exposure->exposed, bundle.inc) >= bundle.seq)
+		return true;
+	/* After a fork, the numbers in an answer may mean other bundles. */
+	return log_tip(n->log, bundle.inc) != bundle.inc;
+}
+
 void node_exposure_describe(struct node *n, const struct lifetime_span *span,
 			    const struct vector *acked, struct early_thinning_facts *ret)
 {
@@ -289,9 +310,7 @@ void node_exposure_describe(struct node *n, const struct lifetime_span *span,
 		ret->present_acknowledged &=
 			vector_get(stable_known(n->stable, &w->device), last.inc) >= last.seq;
 	}
-	/* After a fork, the numbers in an answer may mean other bundles. */
-	ret->is_exposed = vector_get(x->exposed, first.inc) >= first.seq ||
-			  log_tip(n->log, first.inc) != first.inc;
+	ret->is_exposed = is_exposed(n, first);
 	ret->is_noticed = vector_get(x->notices, last.inc) >= last.seq;
 }
 
