@@ -65,6 +65,8 @@ struct rules {
 	pthread_mutex_t lock; /* taken before the hosts' */
 	struct rulefile top[LISTS];
 	uint64_t sums[LISTS]; /* of their text */
+	bool is_name_free[LISTS]; /* at top_stamp, the top directory had no entry of that name */
+	struct trees_stamp top_stamp;
 	uint64_t kept; /* hash of what the store has */
 	struct nested *nested;
 	struct wr layers; /* the struct ignore_layer for the last path; bad: they are unknown */
@@ -95,6 +97,27 @@ static void keep(struct rules *r, struct bytes text)
 		r->kept = sum;
 }
 
+/* Find the two files of the top directory.  Most folders lack them, and every new name causes this
+ * call.  The caller holds the lock, and that of the trees. */
+static void find_top(struct rules *r, struct rulefile_version ret[LISTS])
+{
+	const bool has_same_names = trees_keeps_rule_files(r->trees, &r->top_stamp, bytes_text(""));
+
+	for (int k = 0; k < LISTS; k++) {
+		struct shown entry;
+
+		ret[k] = (struct rulefile_version){};
+		if (has_same_names && r->is_name_free[k])
+			continue;
+		const enum err e = trees_lookup(r->trees, INODE_ROOT, bytes_text(names[k]), &entry);
+
+		r->is_name_free[k] = e == ERR_NOENT;
+		if (!e)
+			ret[k] = rulefile_version_of(r->trees, &entry);
+	}
+	r->top_stamp = trees_stamp_now(r->trees);
+}
+
 /* Read the two files of the top directory, if they have changed.  The caller holds the lock. */
 static void refresh_top(struct rules *r)
 {
@@ -102,9 +125,7 @@ static void refresh_top(struct rules *r)
 	char problem[RULEFILE_PROBLEM_MAX];
 
 	trees_lock(r->trees);
-	is[SHARED] = rulefile_find(r->trees, INODE_ROOT, names[SHARED]);
-	is[LOCAL] = trees_private(r->trees) ? rulefile_find(r->trees, INODE_ROOT, names[LOCAL])
-					    : (struct rulefile_version){0};
+	find_top(r, is);
 	r->watched = is[SHARED].file;
 	trees_unlock(r->trees);
 	for (int k = 0; k < LISTS; k++) {

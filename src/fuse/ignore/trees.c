@@ -19,7 +19,7 @@
 #include <signal.h>
 
 #define WHITEOUTS 64
-#define LOCATIONS 128
+#define LOCATIONS 512 /* git spreads its objects over 256 directories */
 #define INCARNATIONS 16
 #define NO_GENERATION UINT64_MAX /* there was no private tree */
 

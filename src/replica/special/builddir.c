@@ -34,10 +34,10 @@ bool builddir_is_cache_anywhere(struct bytes name)
 
 bool builddir_is_cache(struct bytes name)
 {
-	/* These are parts of a larger output, which would look complete without them. */
-	if (text_is_one_of(name, "site-packages cmakefiles .deps .libs"))
+	if (!toolfile_is(name, TOOLFILE_CACHE_DIR))
 		return false;
-	return toolfile_is(name, TOOLFILE_CACHE_DIR);
+	/* These are parts of a larger output, which would look complete without them. */
+	return !text_is_one_of(name, "site-packages cmakefiles .deps .libs");
 }
 
 bool builddir_is_disposable(struct bytes name)

@@ -163,6 +163,15 @@ static bool starts_with(const struct toolfile *row, struct bytes name, struct by
 	return true;
 }
 
+/* Return false if the first byte rules out a row, as it does for most.  Each new file causes a
+ * search for every name of its path. */
+static bool may_match(const struct toolfile *row, struct bytes name)
+{
+	const uint8_t first = (uint8_t)row->pattern[0];
+
+	return first == '*' || (name.len && text_lower(name.at[0]) == text_lower(first));
+}
+
 static bool matches(const struct toolfile *row, struct bytes name)
 {
 	const struct bytes prefix = toolfile_prefix(row);
@@ -181,7 +190,7 @@ const struct toolfile *toolfile_find(struct bytes name, unsigned kinds)
 {
 	const struct toolfile *row = toolfile_next(NULL, kinds);
 
-	while (row && !matches(row, name))
+	while (row && !(may_match(row, name) && matches(row, name)))
 		row = toolfile_next(row, kinds);
 	return row;
 }

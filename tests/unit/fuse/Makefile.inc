@@ -9,6 +9,7 @@ UNIT_TESTS += \
 	tests/unit/fuse/test_past \
 	tests/unit/fuse/test_pokes \
 	tests/unit/fuse/test_programs \
+	tests/unit/fuse/test_rules \
 	tests/unit/fuse/test_policy
 
 tests_unit_fuse_test_acl_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
@@ -21,4 +22,5 @@ tests_unit_fuse_test_notify_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_past_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_pokes_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_programs_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
+tests_unit_fuse_test_rules_LDADD = libtest.a $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_policy_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
