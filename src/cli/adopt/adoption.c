@@ -436,7 +436,8 @@ static enum exits run_connected(struct setting *s)
 
 	if (behind)
 		return explain_stop(s, behind == EXIT_NO_SPACE ? ENOSPC : EHOSTUNREACH);
-	json_auto_t *status = client_peek(s->daemon, "status", NULL);
+	/* A full status would examine the files of all folders. */
+	json_auto_t *status = client_peek(s->daemon, "status", json_pack("{s:b}", "quick", true));
 	json_auto_t *folder =
 		client_peek(s->daemon, "folder", json_pack("{s:s}", "name", r->folder));
 	enum exits x;
