@@ -9,7 +9,7 @@ tests_unit_daemon_test_plan_runner_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=files_pack
 tests_unit_daemon_test_shortage_LDADD = libtest.a $(DAEMON_LIBS) $(CMOCKA_LIBS)
 tests_unit_daemon_test_shortage_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=grade_count_meeting,--wrap=node_keeping
 tests_unit_daemon_test_versions_LDADD = libtest.a $(DAEMON_LIBS) $(SECCOMP_LIBS) $(CMOCKA_LIBS)
-tests_unit_daemon_test_versions_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kv_get,--wrap=kv_has
+tests_unit_daemon_test_versions_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kv_get,--wrap=kv_has,--wrap=kv_next_from
 tests_unit_daemon_test_yielding_LDADD = libtest.a $(DAEMON_LIBS) $(SECCOMP_LIBS) $(CMOCKA_LIBS)
 tests_unit_daemon_test_yielding_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=kv_get,--wrap=kv_next_from,--wrap=host_yield,--wrap=folders_where

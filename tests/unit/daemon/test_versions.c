@@ -24,7 +24,7 @@ static struct rng rng;
 
 /* The lookups by this thread.  A turn lasts while it keeps the lock. */
 static thread_local struct lookups {
-	bool is_on, counts_only_chunks;
+	bool is_on, counts_only_chunks, counts_searches;
 	uint64_t turn;
 	unsigned in_turn, most_in_turn, total;
 } lookups;
@@ -51,6 +51,15 @@ enum err __wrap_kv_has(struct kv *kv, struct bytes key)
 {
 	count_lookup(key);
 	return __real_kv_has(kv, key);
+}
+
+typeof(kv_next_from) __real_kv_next_from, __wrap_kv_next_from;
+enum err __wrap_kv_next_from(struct kv *kv, const struct kv_from *from, struct bytes *key,
+			     struct bytes *value)
+{
+	if (lookups.counts_searches)
+		count_lookup(from->key);
+	return __real_kv_next_from(kv, from, key, value);
 }
 
 static bool is_saved(void *inode)
@@ -161,11 +170,74 @@ static void one_turn_skips_few_later_names(void **state)
 	assert_in_range(lookups.most_in_turn, 1, NAMES / 4);
 }
 
+/* Return the newest change of a path, and count the lookups for it. */
+static json_t *newest_change(const char *path)
+{
+	struct folder folder = {.name = "test", .host = host};
+	json_auto_t *parameters = json_pack("{s:i}", "since_ms", 0);
+	struct asked request = {.path = path,
+				.rest = strchr(path, '/'),
+				.folder = &folder,
+				.parameters = parameters};
+
+	lookups = (struct lookups){.is_on = true, .counts_searches = true};
+	assert_int_equal(change_walk_methods[0].run(&request), EXIT_DONE);
+	lookups.is_on = false;
+	json_auto_t *result = request.result;
+
+	return json_incref(json_array_get(json_object_get(result, "changes"), 0));
+}
+
+/* Create an empty file without a name and link it, as an adoption does. */
+static void adopt_file(struct inode_id dir, const char *name)
+{
+	char unnamed[32];
+
+	(void)snprintf(unnamed, sizeof(unnamed), NAME_UNNAMED_PREFIX "%s", name);
+	struct event make = {.kind = EV_MAKE,
+			     .make = {.dir = dir,
+				      .name = bytes_text(unnamed),
+				      .what = {.type = TYPE_FILE, .mode = 0644, .unnamed = true},
+				      .open = true,
+				      .write = true}};
+
+	OK(host_step(host, &make));
+	struct event link = {.kind = EV_LINK, .link = {make.make.inode, dir, bytes_text(name)}};
+
+	OK(host_step(host, &link));
+	OK(host_release(host, make.make.file, true));
+}
+
+static void changes_of_a_name_skip_its_unrelated_siblings(void **state)
+{
+	const struct inode_id dir = make_directory(INODE_ROOT, "wide");
+	struct event rename = {.kind = EV_RENAME,
+			       .rename = {dir, dir, bytes_text("old"), bytes_text("new")}};
+	char name[16];
+
+	(void)state;
+	(void)make_directory(dir, "old");
+	for (unsigned k = 0; k < NAMES; k++) {
+		(void)snprintf(name, sizeof(name), "%u", k);
+		adopt_file(dir, name);
+	}
+	OK(host_step(host, &rename));
+	json_auto_t *arrival = newest_change("test/wide/new");
+
+	assert_in_range(lookups.total, 1, NAMES / 4);
+	assert_string_equal(field_text(arrival, "path"), "test/wide/old");
+	assert_string_equal(field_text(arrival, "to"), "test/wide/new");
+	json_auto_t *departure = newest_change("test/wide/old");
+
+	assert_true(json_equal(departure, arrival));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(one_turn_looks_at_part_of_one_version),
 		cmocka_unit_test(one_turn_skips_few_later_names),
+		cmocka_unit_test(changes_of_a_name_skip_its_unrelated_siblings),
 	};
 
 	return cmocka_run_group_tests(tests, hostfix_open, hostfix_close);

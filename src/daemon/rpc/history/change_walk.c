@@ -6,7 +6,8 @@
  * The changes inside a renamed directory are therefore listed under its new name.
  *
  * Most renames stay in their directory.  To find the other half of those that concern the path
- * itself, the names next to it are read too.
+ * itself, the names next to it are read too.  An entry that came to the path has left a name
+ * behind in the history, so the present names are read only if an entry has left the path.
  *
  * A change that was made before the time of the request counts if it has arrived since.  The walk
  * therefore starts at the oldest such change, and selects.
@@ -239,22 +240,46 @@ static enum err visit_next(void *arg, struct treewalk *walk, void *dir)
 	return e ? e : visit_name(s, walk, l, &entry);
 }
 
+/* Like past_step(), but skip the names that no entry has ever left. */
+static enum err step_to_left_name(struct view *v, const struct past_dir *dir,
+				  struct past_entry *entry)
+{
+	const struct bytes last = bytes_text(NAME_UNNAMED_PREFIX "\xff");
+	struct bytes after = past_name(entry);
+	struct past_entry ended;
+
+	/* Each adopted file has left such a name, which is never reported. */
+	if (bytes_prefix(after, bytes_text(NAME_UNNAMED_PREFIX)) && bytes_compare(after, last) < 0)
+		after = last;
+	const enum err e = past_ended(v, dir, after, &ended);
+
+	return e ? e : past_lookup(v, dir, past_name(&ended), PAST_NOW, entry);
+}
+
 /* Add the changes next to a name that concern the inodes in the list.  The lock is held. */
 static enum err visit_siblings(struct search *s, const struct level *parent, struct bytes name)
 {
 	const struct changes_query query = query_of(s);
 	struct past_entry entry = {.name_len = 0};
+	bool has_departure = false;
 	enum err e = ERR_OK;
 
-	for (uint32_t i = 0; i < s->list.count && s->renamed_count < RENAMED_MAX; i++)
-		if (s->list.items[i].event.kind != CHANGES_MODIFIED)
-			s->renamed[s->renamed_count++] = s->list.items[i].event.inode;
+	for (uint32_t i = 0; i < s->list.count && s->renamed_count < RENAMED_MAX; i++) {
+		const struct changes_event *event = &s->list.items[i].event;
+
+		if (event->kind != CHANGES_MODIFIED)
+			s->renamed[s->renamed_count++] = event->inode;
+		has_departure |= event->kind == CHANGES_MOVED || event->kind == CHANGES_REMOVED;
+	}
 	s->is_outside = true;
 	while (!e && s->renamed_count) {
 		host_yield(s->host);
 		struct view *v = node_view(host_node(s->host));
 
-		e = past_step(v, &parent->dir, past_name(&entry), PAST_NOW, &entry, NULL);
+		if (has_departure)
+			e = past_step(v, &parent->dir, past_name(&entry), PAST_NOW, &entry, NULL);
+		else
+			e = step_to_left_name(v, &parent->dir, &entry);
 		if (e || bytes_equal(past_name(&entry), name))
 			continue;
 		(void)set_path(s, parent, past_name(&entry));
