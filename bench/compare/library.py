@@ -6,9 +6,10 @@
   traffic   photos that another device views and retags, against their size
   write     a large write: CPU against gocryptfs
   small     adoption of small files on a modelled hard disk, idle and under load, against cp -a
+  sources   adoption of npm's own tree: CPU against cp -a
 
 It prints lines "name value unit" for bench/figures.py, and then the ratios.  It needs root,
-/dev/fuse, loop devices and gocryptfs, and runs in private namespaces.
+/dev/fuse, loop devices, gocryptfs and npm, and runs in private namespaces.
 """
 
 import argparse
@@ -30,9 +31,10 @@ sys.path += [str(BENCH / "lib"), str(BENCH.parent / "tests/lib")]
 
 import devices  # noqa: E402
 import sandbox  # noqa: E402
-from filesystems import FOLDER, MIB, Gocryptfs, Peerfs, read_file, run  # noqa: E402
+from filesystems import FOLDER, MIB, Disk, Gocryptfs, Peerfs, read_file, run  # noqa: E402
 from harddisk import HardDisk  # noqa: E402
-from meter import Turn, run_round, wait_until_idle  # noqa: E402
+from meter import Daemons, Turn, run_round, wait_until_idle  # noqa: E402
+from workstation import make_inputs  # noqa: E402
 
 PHOTO_MIB = 4
 ratios: dict[str, list[float]] = defaultdict(list)
@@ -162,8 +164,21 @@ def small(options: argparse.Namespace, home: Path) -> None:
         show("small-disk-loaded", disk_time(busy, Adopter.adopt, options.hogs), "cp", theirs, "s")
 
 
+def sources(options: argparse.Namespace, home: Path) -> None:
+    """A real tree has few files in each directory, and a directory costs more than a file."""
+    make_inputs(home, options.files)
+    disk = Disk(home / "disk")
+    nas = Adopter(options.build, disk.path / "nas")
+    run("tar", "--no-same-owner", "-xf", home / "tree.tar", "-C", nas.mount)
+    costs = run_round([Turn("cp", lambda: run("cp", "-a", nas.mount, nas.home / "copy"), Daemons()),
+                       Turn("peerfs", nas.adopt, nas.daemons)])
+    nas.stop()
+    run("umount", "--lazy", disk.path)
+    show("sources-cpu", costs["peerfs"].processor, "cp", costs["cp"].processor, "s")
+
+
 def main() -> None:
-    parts = {part.__name__: part for part in (photos, traffic, write, small)}
+    parts = {part.__name__: part for part in (photos, traffic, write, small, sources)}
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=lambda text: Path(text).resolve())
@@ -173,8 +188,8 @@ def main() -> None:
     parser.add_argument("--hogs", type=int, default=os.cpu_count(), help="processes for the load")
     parser.add_argument("--rounds", type=int, default=3)
     options = parser.parse_args()
-    if os.geteuid() != 0 or not shutil.which("gocryptfs"):
-        sys.exit("library: this benchmark needs root and gocryptfs")
+    if os.geteuid() != 0 or not all(map(shutil.which, ("gocryptfs", "npm"))):
+        sys.exit("library: this benchmark needs root, gocryptfs and npm")
 
     def measure(scratch: str) -> int:
         run("ip", "link", "set", "lo", "up")

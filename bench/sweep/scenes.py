@@ -315,8 +315,7 @@ MEMBERS = [
     job("a revoke b --yes")]
 
 ADOPTION = [
-    job("a create docs $A --keep --adopt", before="cp -a $PLAIN/tree $A", reference=COPY,
-        aim="ref. 6")]
+    job("a create docs $A --keep --adopt", before="cp -a $PLAIN/tree $A", reference=COPY)]
 
 WIDE = [
     query("a ls $A/wide", reference="ls -l $PLAIN/wide", aim="ref. 4"),
