@@ -20,6 +20,7 @@
  */
 #include "cli/web/web_renewal.h"
 #include "base/hash.h"
+#include "cli/web/web_text.h"
 #include "os/field.h"
 
 #define COOKIE_PREFIX "__Secure-peerfs-" /* A port without TLS cannot set such a cookie. */
@@ -56,17 +57,6 @@ json_t *web_renewal_secret(const struct web_call *call)
 	return json_pack("{s:s}", "secret", secret);
 }
 
-static struct http_reply reply_with(json_t *take_answer)
-{
-	char *body = json_dumps(take_answer, JSON_COMPACT);
-
-	json_decref(take_answer);
-	return (struct http_reply){.status = 200,
-				   .type = "application/json",
-				   .body = body,
-				   .len = body ? strlen(body) : 0};
-}
-
 static struct http_reply tell_secret(const struct web_backend *backend,
 				     const struct web_access *access,
 				     const struct http_request *request)
@@ -77,8 +67,8 @@ static struct http_reply tell_secret(const struct web_backend *backend,
 	json_t *subject =
 		json_sprintf("%u %s", (unsigned)access->port, is_bound ? client.host : "");
 
-	return reply_with(web_backend_ask(backend, "renewal_secret",
-					  json_pack("{s:o}", "subject", subject))); /* I3 */
+	return web_text_reply(web_backend_ask(backend, "renewal_secret",
+					      json_pack("{s:o}", "subject", subject))); /* I3 */
 }
 
 /* Return true if a text, which may be NULL, is the token of a login that has not ended (I4). */
@@ -109,10 +99,10 @@ static struct http_reply renew(const struct web_backend *backend,
 	const char *sent = web_access_bearer(request), *kept = http_cookie(request, name);
 
 	if (is_valid_token(*backend, sent))
-		return with_cookie(reply_with(json_object()), name, sent);
+		return with_cookie(web_text_reply(json_object()), name, sent);
 	if (is_valid_token(*backend, kept))
-		return with_cookie(reply_with(json_pack("{s:s}", "token", kept)), name, kept);
-	return reply_with(json_object());
+		return with_cookie(web_text_reply(json_pack("{s:s}", "token", kept)), name, kept);
+	return web_text_reply(json_object());
 }
 
 struct http_reply web_renewal_reply(const struct web_backend *backend,
@@ -132,6 +122,6 @@ struct http_reply web_renewal_reply(const struct web_backend *backend,
 	if (strcmp(rest + SECRET_LEN, "/login") == 0)
 		return renew(backend, request, name);
 	if (strcmp(rest + SECRET_LEN, "/forget") == 0)
-		return with_cookie(reply_with(json_object()), name, "");
+		return with_cookie(web_text_reply(json_object()), name, "");
 	return http_text(404, "not found");
 }

@@ -63,18 +63,6 @@ static struct http_reply on_file(void *arg, const struct http_request *request)
 	return web_files_get(request->path);
 }
 
-static struct http_reply json_reply(json_t *take_answer)
-{
-	web_text_escape(take_answer);
-	char *body = json_dumps(take_answer, JSON_COMPACT);
-
-	json_decref(take_answer);
-	return (struct http_reply){.status = 200,
-				   .type = "application/json",
-				   .body = body,
-				   .len = body ? strlen(body) : 0};
-}
-
 static struct http_reply on_operation(void *arg, const struct http_request *request)
 {
 	struct web *web = arg;
@@ -93,9 +81,9 @@ static struct http_reply on_operation(void *arg, const struct http_request *requ
 	if (++web->operations > OPERATIONS_MAX && web->access.share)
 		reply = http_text(503, BUSY);
 	else if (query)
-		reply = json_reply(web_query_answer(&backend, &web->access, query, parameters));
+		reply = web_text_reply(web_query_answer(&backend, &web->access, query, parameters));
 	else
-		reply = json_reply(web_action_run(&web->backend, name, parameters));
+		reply = web_text_reply(web_action_run(&web->backend, name, parameters));
 	web->operations--;
 	return reply;
 }
@@ -189,8 +177,8 @@ static struct http_reply on_send_operation(void *arg, const struct http_request 
 
 	if (!json_is_object(parameters))
 		return http_text(400, "the request is not a JSON object");
-	return json_reply(ask_for_outsider(arg, request, is_open ? "receive_open" : "receive_check",
-					   parameters));
+	return web_text_reply(ask_for_outsider(
+		arg, request, is_open ? "receive_open" : "receive_check", parameters));
 }
 
 static void *on_upload(void *arg, const struct http_request *request, struct http_reply *ret)
@@ -218,7 +206,7 @@ static struct http_reply log_in(const struct web *web, const json_t *parameters,
 			  field_text(parameters, "browser")));
 
 	if (json_object_get(answer, "token"))
-		return json_reply(json_incref(answer));
+		return web_text_reply(json_incref(answer));
 	if (json_object_get(answer, "error"))
 		return http_text(403, field_text(answer, "error"));
 	return field_flag(answer, "limited")
@@ -240,7 +228,7 @@ static struct http_reply on_login(void *arg, const struct http_request *request)
 	if (web_access_is_token(field_text(parameters, "code"), web->code) &&
 	    web_browser_is_own(http_client(request), web->access.port) &&
 	    !atomic_exchange(&web->is_code_used, true))
-		return json_reply(json_pack("{s:s}", "token", web->access.token));
+		return web_text_reply(json_pack("{s:s}", "token", web->access.token));
 	return http_text(403, "wrong or used code. Open the link that peerfs web shows.");
 }
 

@@ -111,3 +111,15 @@ void web_text_escape(json_t *object)
 	add_hex_forms(object);
 	escape_value(object, false);
 }
+
+struct http_reply web_text_reply(json_t *take_answer)
+{
+	web_text_escape(take_answer);
+	char *body = json_dumps(take_answer, JSON_COMPACT);
+
+	json_decref(take_answer);
+	return (struct http_reply){.status = 200,
+				   .type = "application/json",
+				   .body = body,
+				   .len = body ? strlen(body) : 0};
+}

@@ -3,6 +3,7 @@
 #ifndef WEB_TEXT_H
 #define WEB_TEXT_H
 
+#include "cli/http/http.h"
 #include <jansson.h>
 
 /* Decode a string in hexadecimal.  Returns it, to be freed, or NULL if value is anything else, is
@@ -18,5 +19,8 @@ json_t *web_text_to_hex(const char *text);
  * sibling with the suffix "_hex", by which the page refers to it.
  */
 void web_text_escape(json_t *object);
+
+/* Return a successful reply whose body is an object, after web_text_escape(). */
+struct http_reply web_text_reply(json_t *take_answer);
 
 #endif
