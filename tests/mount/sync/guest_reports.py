@@ -14,6 +14,8 @@ from devices import eventually, freeze, helper, read, write
 from exchanges import Share, git, put
 from findings import expect_problem
 from released import Released
+from shifts import advance, pair_with_clock
+from uploads import begin_put
 from watching import ask_daemon
 from webpage import Gateway, hexed
 
@@ -277,3 +279,22 @@ def the_history_names_the_user_of_a_gateway(make):
     assert not any("person" in change for change in listed)
     assert gateway.phone().put("docs/own", b"jpeg") == 201
     assert "nas through its gateway" in nas.run("versions", nas.path("own"))
+
+
+def a_slow_upload_keeps_its_author(make):
+    """A first version that takes over a minute is a change of its own."""
+    a, _, _ = pair_with_clock(make)
+    del a.environ["LD_PRELOAD"]  # The gateway would drop the connection as idle.
+
+    def changes():
+        return sorted((c["change"], c.get("stored_for"))
+                      for c in a.json("changes", a.path("film"))["changes"])
+
+    with Gateway(a, "--uploads") as gateway:
+        phone, path = gateway.phone(), f"/api/upload/{hexed('docs/film')}"
+        with begin_put(phone, path, 4, phone.authorization) as upload:
+            advance(a, 120)
+            upload.send(b"film")
+            assert upload.getresponse().status == 201
+    eventually(lambda: len(changes()) == 2)
+    assert changes() == [("added", a.name), ("modified", a.name)]
