@@ -38,9 +38,10 @@ static void journal_work(struct step *s, enum journal_kind kind, const struct wo
 
 enum err content_discard(struct content *c, struct step *s, struct file *f)
 {
+	const bool is_imported = f->import.no && !f->import.is_early && !f->version.inc;
 	struct work *w = f->active;
 
-	c->early.abandoned += w->early.has_blocks;
+	c->early.abandoned += w->early.has_blocks || is_imported;
 	journal_work(s, J_DISCARD, w);
 	enum err e = work_drop(c->k.kv, c->extents, w);
 	f->active = NULL;
