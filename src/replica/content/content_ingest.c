@@ -8,7 +8,9 @@
  *
  * Many programs save by writing all bytes again.  The sources of such a draft are its base, the
  * files that were opened last before its commit, and the recent file that is closest to it in size.
- * Opens count instead of reads, which the kernel may answer from its cache.
+ * Opens count instead of reads, which the kernel may answer from its cache.  The only source of an
+ * import is the file that was opened last before it, which for an upload is the one that it
+ * replaces.
  */
 #include "replica/content/content_impl.h"
 
@@ -43,6 +45,7 @@ uint64_t content_ingest_import(struct content *c, uint64_t file, uint64_t now)
 	assert(!f->import.until_usec);
 	f->import = (struct import){content_work_number(c, f->inode), now, now + IMPORT_USEC,
 				    .is_early = false};
+	f->opened = c->opened;
 	content_note_due(c, f->import.until_usec);
 	return f->import.no;
 }
@@ -114,19 +117,12 @@ static void sample_source(struct kv *kv, struct bytes manifest, uint64_t off,
 		(void)list_range(kv, &m, (struct span){off, 1}, 1, s->by_id);
 }
 
-/* List the sources' chunks around s->off.  Errors only make the list shorter. */
-static void list_sources(struct content *c, const struct file *f, struct reuse_search *s)
+static void list_sources_of_draft(struct content *c, const struct file *f, struct reuse_search *s)
 {
 	const uint64_t own = content_size(f), end = s->off + 2 * MIN(own, RANGE_BYTES);
 	uint64_t least = own / 2, latest = 0;
 	struct bytes closest = {NULL, 0};
 
-	map_free(s->by_id);
-	s->by_id = map_new();
-	s->end = s->off + RANGE_BYTES;
-	if (!s->by_id)
-		return;
-	assert(f->opened <= c->opened);
 	for (uint64_t k = f->opened; k > c->opened - MIN(c->opened, CONTENT_RECENT); k--) {
 		const struct bytes source = wr_view(&c->recent[(k - 1) % CONTENT_RECENT]);
 		const uint64_t size = c->recent_sizes[(k - 1) % CONTENT_RECENT];
@@ -145,19 +141,44 @@ static void list_sources(struct content *c, const struct file *f, struct reuse_s
 	list_source(c->k.kv, wr_view(&f->manifest), end, s);
 }
 
+static void list_source_of_import(struct content *c, const struct file *f, struct reuse_search *s)
+{
+	if (!f->opened || c->opened - f->opened >= CONTENT_RECENT) /* It is not in the ring. */
+		return;
+	list_source(c->k.kv, wr_view(&c->recent[(f->opened - 1) % CONTENT_RECENT]),
+		    s->off + 2 * (uint64_t)RANGE_BYTES, s);
+}
+
+/* List the sources' chunks around s->off.  Errors only make the list shorter. */
+static void list_sources(struct content *c, uint64_t work, struct reuse_search *s)
+{
+	const struct file *committed = content_file_of_work(c, work);
+	const struct file *f = committed ? committed : content_file_of_import(c, work);
+
+	if (!f)
+		return;
+	map_free(s->by_id);
+	s->by_id = map_new();
+	s->end = s->off + RANGE_BYTES;
+	if (!s->by_id)
+		return;
+	assert(f->opened <= c->opened);
+	if (committed || f->import.is_early)
+		list_sources_of_draft(c, f, s);
+	else
+		list_source_of_import(c, f, s);
+}
+
 bool content_ingest_candidate(struct content *c, uint64_t work, struct reuse_search *search,
 			      struct piece *ret)
 {
-	const struct file *f = content_file_of_work(c, work);
 	const struct entry wanted = ret->entry;
 	struct bytes found;
 	uint32_t stored;
 	uint8_t kind;
 
-	if (!f && (f = content_file_of_import(c, work)) && !f->import.is_early)
-		f = NULL;
-	if (f && search->off >= search->end)
-		list_sources(c, f, search);
+	if (search->off >= search->end)
+		list_sources(c, work, search);
 	if (!search->by_id || !map_get(search->by_id, BYTES_OF(wanted.id.b), &found))
 		return false;
 	assert(found.len == sizeof(ret->entry));
