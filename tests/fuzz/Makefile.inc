@@ -50,6 +50,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_guest \
 	tests/fuzz/fuzz_guest_report \
 	tests/fuzz/fuzz_stored_for \
+	tests/fuzz/fuzz_upload_ranges \
 	tests/fuzz/fuzz_doubled \
 	tests/fuzz/fuzz_loads \
 	tests/fuzz/fuzz_locks \
@@ -148,6 +149,7 @@ tests_fuzz_fuzz_loads_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_claim_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_guest_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_guest_report_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)
+tests_fuzz_fuzz_upload_ranges_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)
 tests_fuzz_fuzz_stored_for_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_doubled_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_index_place_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)

@@ -63,23 +63,21 @@ enum exits file_patch_diff(struct asked *a)
 	return edit_end(a, e);
 }
 
-struct span file_patch_range(const struct asked *a, size_t index)
+struct span file_patch_range(const json_t *ranges, size_t index)
 {
-	const json_t *range = json_array_get(json_object_get(a->parameters, "ranges"), index);
+	const json_t *range = json_array_get(ranges, index);
 	const json_int_t off = json_integer_value(json_array_get(range, 0));
 	const json_int_t len = json_integer_value(json_array_get(range, 1));
 
 	return off < 0 || len < 0 ? (struct span){} : (struct span){(uint64_t)off, (uint64_t)len};
 }
 
-/* Return true if the ranges are in order, and include all bytes that the old file lacks. */
-static bool has_valid_ranges(const struct asked *a, uint64_t old_size, uint64_t size)
+bool file_patch_is_valid(const json_t *ranges, uint64_t old_size, uint64_t size)
 {
-	const json_t *ranges = json_object_get(a->parameters, "ranges");
 	uint64_t end = 0;
 
 	for (size_t i = 0; i < json_array_size(ranges); i++) {
-		const struct span range = file_patch_range(a, i);
+		const struct span range = file_patch_range(ranges, i);
 
 		if (!range.len || range.off < end || range.off > MAX(end, old_size))
 			return false;
@@ -91,16 +89,17 @@ static bool has_valid_ranges(const struct asked *a, uint64_t old_size, uint64_t 
 enum err file_patch_begin(const struct edit *edit, uint64_t file, uint64_t size)
 {
 	struct asked *a = edit->a;
+	const json_t *ranges = json_object_get(a->parameters, "ranges");
 	struct host_residency here;
 
-	if (!json_object_get(a->parameters, "ranges"))
+	if (!ranges)
 		return ERR_NOTSUP;
 	/* Only those two make sure that the client knows the contents. */
 	if (!edit_is_confined(a) || !method_text(a, "version") || method_text(a, "checksum"))
 		return edit_refuse(a, ERR_INVAL, "ranges need within and version, and no checksum");
 	if (!edit->exists)
 		return edit_refuse(a, ERR_STALE, "the file has been removed");
-	if (!has_valid_ranges(a, edit->st.size, size))
+	if (!file_patch_is_valid(ranges, edit->st.size, size))
 		return edit_refuse(a, ERR_INVAL, "the ranges are invalid");
 	/* Otherwise the new version might have to wait for the rest of a chunk. */
 	if (host_residency(edit->host, edit->entry.id, 0, &here) || here.local < here.size)

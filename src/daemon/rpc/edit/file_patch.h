@@ -17,7 +17,10 @@ enum exits file_patch_diff(struct asked *a);
  * Returns ERR_NOTSUP if the upload must bring all bytes. */
 enum err file_patch_begin(const struct edit *edit, uint64_t file, uint64_t size) MUST_USE;
 
-/* Return a range of that upload, or an empty one after the last. */
-struct span file_patch_range(const struct asked *a, size_t index);
+/* Return true if "ranges" are in order, and include all bytes that the old file lacks. */
+bool file_patch_is_valid(const json_t *ranges, uint64_t old_size, uint64_t size);
+
+/* Return one of them, or an empty range if it is malformed. */
+struct span file_patch_range(const json_t *ranges, size_t index);
 
 #endif

@@ -11,12 +11,16 @@
  * becomes the SHA-256 of itself and that part's SHA-256, both in hexadecimal.  Browsers cannot hash
  * a stream.
  *
+ * That writes every byte twice, so a quick sender's bytes bypass the partial upload.  They are
+ * copied there only if the upload fails or falls behind.  A crash can thus make the sender repeat
+ * the work of BYPASS_USEC.
+ *
  * On a small disk, the partial upload gives its space back while the replica takes the bytes, so
  * resuming needs no more room than a plain upload.  If even that is missing, as in a cache that has
  * to evict, the bytes go straight to the replica.  The empty partial upload then only shows that an
  * attempt is running.
  *
- * A large new file is imported (store/imports.h), so that the store writes it only once.  An import
+ * A large file is imported (store/imports.h), so that the store writes it only once.  An import
  * delays collection and eviction, and is cancelled after a minute without progress.  So it ends as
  * soon as the upload has to wait, and the remaining bytes go through the data log.
  *
@@ -36,10 +40,12 @@
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hostearly.h"
 #include "folder/hostspace.h"
 #include "fuse/union/unionfs.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "replica/parts/peers/node_people.h"
 #include "replica/tree/view/trash.h"
 #include "store/partial_upload.h"
 #include <poll.h>
@@ -51,6 +57,10 @@
 #define PART_BYTES (1U << 20)
 #define CHECK_MS 200 /* between two looks at whether the folder closes */
 #define IMPORT_PART_USEC (5 * SECOND_USEC) /* that an import waits for one part */
+/* For all of an upload that bypasses the partial one.  The history lists a file that takes more
+ * than a minute as two changes. */
+#define BYPASS_USEC (50 * SECOND_USEC)
+#define CLOSING_COPY_BYTES (256U << 20) /* so that the daemon stops within a few seconds */
 #define EXTENSION_MAX 16
 #define SHA256_HEX_SIZE (2 * crypto_hash_sha256_BYTES + 1)
 #define INTERRUPTED "the upload was interrupted"
@@ -64,6 +74,7 @@ struct upload {
 	enum if_taken if_taken; /* what to do if the name is in use */
 	char temporary[UNIONFS_UNUSED_NAME_TEXT];
 	uint8_t *part;
+	bool takes_ranges; /* the sender brings only those of file_patch.h */
 	bool is_importing;
 	struct hash digest; /* of the contents so far, if they are an outsider's */
 	struct {
@@ -73,6 +84,13 @@ struct upload {
 		bool is_used; /* the bytes go there first, so the upload can be resumed */
 		bool shrinks; /* its bytes are given back once the replica has them */
 	} partial;
+	struct {
+		bool is_on; /* the bytes go straight to the replica, despite partial.is_used */
+		bool is_late; /* the sender has fallen behind */
+		uint64_t began_usec;
+		uint64_t written; /* the bytes that the replica has */
+		size_t waiting; /* the bytes after those, in part */
+	} bypass;
 };
 
 static json_t *stamp_of(const struct edit *edit)
@@ -305,14 +323,57 @@ static bool is_worth_importing(const struct upload *u)
 
 	if (u->size <= PART_BYTES) /* Small files share their flushes. */
 		return false;
-	if (u->edit.exists) /* An import cannot reuse the chunks that another device has written. */
-		return false;
 	if (sqlite_kind_of(bytes_text(basename(u->edit.path)), nullptr))
 		return false;
 	/* Helpers and buckets get the blocks at once, and an outsider need never finish. */
 	if (!u->partial.is_used && method_text(u->edit.a, "link"))
 		return false;
 	return hostspace_spare_bytes(u->edit.host, &demand) / 2 >= u->size; /* without evictions */
+}
+
+/* Return true if a helper or a bucket gets each block as soon as it is stored. */
+static bool passes_on_blocks(struct host *h)
+{
+	bool has_helper = false;
+
+	host_lock(h);
+	const struct roster *roster = node_people_roster(host_node(h));
+
+	for (uint32_t i = 0; i < roster_count(roster); i++)
+		has_helper |= roster_at(roster, i)->role == ROLE_HELPER;
+	host_unlock(h);
+	return has_helper || hostearly_has_bucket(h);
+}
+
+static bool may_bypass_partial(const struct upload *u)
+{
+	const struct hostspace_upload demand = demand_of(u);
+
+	assert(u->partial.is_used);
+	if (u->partial.size) /* It resumes. */
+		return false;
+	if (!is_worth_importing(u))
+		return false;
+	if (method_text(u->edit.a, "link") && passes_on_blocks(u->edit.host))
+		return false;
+	/* The blocks of a failed attempt stay until the next collection. */
+	return hostspace_spare_bytes(u->edit.host, &demand) / 3 >= u->size;
+}
+
+static bool reads_partial(const struct upload *u)
+{
+	return u->partial.is_used && !u->bypass.is_on;
+}
+
+/* An import reuses the chunks that other devices have stored for the file that was opened last. */
+static bool begin_import(const struct upload *u)
+{
+	struct event open = {.kind = EV_OPEN, .open.inode = u->edit.entry.id};
+	struct host *h = u->edit.host;
+
+	if (u->edit.exists && u->edit.entry.type == TYPE_FILE && !host_step(h, &open))
+		(void)!host_release(h, open.open.file, false);
+	return host_import(h, u->file, u->size) == ERR_OK;
 }
 
 /* A cancelled import has lost its bytes, but another attempt can succeed. */
@@ -329,36 +390,49 @@ static enum err finish_import(struct upload *u)
 	return import_error(u, host_finish_import(u->edit.host, u->file));
 }
 
-/* During an import, wait for some bytes, and finish the import if they are late. */
+/* Return the time by which a part must have arrived. */
+static uint64_t deadline_of(const struct upload *u, struct span part)
+{
+	const uint64_t now = clock_usec();
+
+	if (!u->bypass.is_on)
+		return now + IMPORT_PART_USEC;
+	const double share = (double)(part.off + part.len) / (double)u->size;
+
+	return MIN(now, u->bypass.began_usec + (uint64_t)(share * BYPASS_USEC)) + IMPORT_PART_USEC;
+}
+
+/* Wait for some bytes.  If they are late, end the bypass or the import. */
 static enum err await_sender(struct upload *u, uint64_t until_usec)
 {
 	const struct asked *a = u->edit.a;
 
-	while (u->is_importing && !cancel_is_due(a->d, a->folder)) {
-		if (clock_usec() >= until_usec)
-			return finish_import(u);
+	while ((u->is_importing || u->bypass.is_on) && !cancel_is_due(a->d, a->folder)) {
+		if (clock_usec() >= until_usec) {
+			u->bypass.is_late = u->bypass.is_on;
+			return u->bypass.is_late ? ERR_AGAIN : finish_import(u);
+		}
 		if (poll(&(struct pollfd){.fd = a->fd, .events = POLLIN}, 1, CHECK_MS) > 0)
 			break;
 	}
 	return ERR_OK;
 }
 
-static enum err receive_part(struct upload *u, size_t size)
+static enum err receive_part(struct upload *u, struct span part)
 {
-	const uint64_t until_usec = clock_usec() + IMPORT_PART_USEC;
+	const uint64_t until_usec = deadline_of(u, part);
 	struct asked *a = u->edit.a;
 
-	for (uint8_t *to = u->part; size;) {
+	for (size_t done = 0; done < part.len; u->bypass.waiting = done) {
 		const enum err e = await_sender(u, until_usec);
 
 		if (e)
 			return e;
-		const size_t len = receive_some(a, to, size);
+		const size_t len = receive_some(a, u->part + done, part.len - done);
 
 		if (!len)
 			return edit_refuse(a, ERR_AGAIN, INTERRUPTED);
-		to += len;
-		size -= len;
+		done += len;
 	}
 	return ERR_OK;
 }
@@ -377,6 +451,51 @@ static enum err check_room_for_part(const struct upload *u)
 	return ERR_OK;
 }
 
+static enum err append_to_partial(struct upload *u, uint8_t *bytes, size_t len)
+{
+	const enum err e =
+		fdio_write(u->partial.fd, &(struct iovec){bytes, len}, 1, u->partial.size);
+
+	if (e)
+		close_partial(u, false);
+	else
+		u->partial.size += len;
+	return e;
+}
+
+/* Copy the next bytes from the replica to the partial upload.  Returns false if that fails. */
+static bool copy_to_partial(struct upload *u, uint8_t *buffer)
+{
+	const struct hostspace_upload demand = demand_of(u);
+	const struct asked *a = u->edit.a;
+	uint32_t len = 0;
+
+	if (u->partial.size >= CLOSING_COPY_BYTES && cancel_is_due(a->d, a->folder))
+		return false;
+	if (!hostspace_make_spare(u->edit.host, &demand, PART_BYTES))
+		return false;
+	if (host_read(u->edit.host, u->file, u->partial.size, PART_BYTES / 2, 0, true, buffer,
+		      &len))
+		return false;
+	return len > 0 && append_to_partial(u, buffer, len) == ERR_OK;
+}
+
+/* Give the partial upload the bytes that have bypassed it.  After an error, it has their start. */
+static void keep_bypassed(struct upload *u)
+{
+	auto_free uint8_t *buffer = malloc(PART_BYTES / 2);
+	bool is_intact = buffer != nullptr;
+
+	assert(u->partial.fd >= 0 && u->partial.size == 0);
+	if (u->is_importing) /* After an error, the file is empty. */
+		(void)!host_finish_import(u->edit.host, u->file);
+	u->is_importing = false;
+	while (is_intact && u->partial.size < u->bypass.written)
+		is_intact = copy_to_partial(u, buffer);
+	if (is_intact && u->partial.size == u->bypass.written && u->bypass.waiting)
+		(void)append_to_partial(u, u->part, u->bypass.waiting);
+} /* NOLINT(clang-analyzer-unix.Malloc): it does not know auto_free */
+
 static enum err complete_partial(struct upload *u)
 {
 	for (uint64_t checked = u->partial.size; u->partial.size < u->size;) {
@@ -392,14 +511,10 @@ static enum err complete_partial(struct upload *u)
 
 		if (!len)
 			return edit_refuse(u->edit.a, ERR_AGAIN, INTERRUPTED);
-		const enum err e = fdio_write(u->partial.fd, &(struct iovec){u->part, len}, 1,
-					      u->partial.size);
+		const enum err e = append_to_partial(u, u->part, len);
 
-		if (e) {
-			close_partial(u, false);
+		if (e)
 			return e;
-		}
-		u->partial.size += len;
 	}
 	return ERR_OK;
 }
@@ -412,20 +527,24 @@ static void hash_to_hex(struct bytes data, char ret[SHA256_HEX_SIZE])
 	ids_hex(BYTES_OF(hash), ret);
 }
 
-/* Read a part of the completed partial upload into u->part, and add it to the checksum. */
-static enum err read_partial(const struct upload *u, struct span range,
-			     char checksum[SHA256_HEX_SIZE])
+static void add_to_checksum(struct bytes part, char checksum[SHA256_HEX_SIZE])
+{
+	char both[2 * SHA256_HEX_SIZE - 1];
+
+	memcpy(both, checksum, SHA256_HEX_SIZE - 1);
+	hash_to_hex(part, both + SHA256_HEX_SIZE - 1);
+	hash_to_hex(bytes_text(both), checksum);
+}
+
+/* Read a part of the completed partial upload into u->part. */
+static enum err read_partial(const struct upload *u, struct span range)
 {
 	struct asked *a = u->edit.a;
-	char both[2 * SHA256_HEX_SIZE - 1];
 
 	if (cancel_is_due(a->d, a->folder))
 		return edit_refuse(a, ERR_AGAIN, INTERRUPTED);
 	if (pread(u->partial.fd, u->part, range.len, (off_t)range.off) != (ssize_t)range.len)
 		return fail(ERR_IO);
-	memcpy(both, checksum, SHA256_HEX_SIZE - 1);
-	hash_to_hex((struct bytes){u->part, range.len}, both + SHA256_HEX_SIZE - 1);
-	hash_to_hex(bytes_text(both), checksum);
 	return ERR_OK;
 }
 
@@ -478,7 +597,9 @@ static enum err take_part(struct upload *u, struct span range, char checksum[SHA
 
 	if (e)
 		return e;
-	e = u->partial.is_used ? read_partial(u, range, checksum) : receive_part(u, range.len);
+	e = reads_partial(u) ? read_partial(u, range) : receive_part(u, range);
+	if (!e && u->partial.is_used)
+		add_to_checksum((struct bytes){u->part, range.len}, checksum);
 	if (!e && method_text(u->edit.a, "link")) {
 		const struct hash earlier = u->digest;
 
@@ -499,10 +620,14 @@ static enum err write_part(struct upload *u, struct span range)
 	struct event ev = {.kind = EV_WRITE, .write = {.file = u->file, .off = range.off}};
 	struct host *h = u->edit.host;
 
-	if (range.off == 0 && is_worth_importing(u))
-		u->is_importing = host_import(h, u->file, u->size) == ERR_OK;
+	if (range.off == 0 && !u->takes_ranges && is_worth_importing(u))
+		u->is_importing = begin_import(u);
 	const enum err e = host_write(h, u->inode, (struct bytes){u->part, range.len}, &ev);
 
+	if (!e) {
+		u->bypass.written = range.off + range.len;
+		u->bypass.waiting = 0;
+	}
 	return u->is_importing ? import_error(u, e) : e;
 }
 
@@ -531,24 +656,24 @@ static enum err write_range(struct upload *u, struct span range, char checksum[S
 	return e;
 }
 
-/* Write the contents, which come from the partial upload if there is one. */
-static enum err fill(struct upload *u, bool takes_ranges)
+/* Write the contents, which come from the sender or from the completed partial upload. */
+static enum err fill(struct upload *u)
 {
 	struct asked *a = u->edit.a;
 	struct host *h = u->edit.host;
 	struct event date = {.kind = EV_SETATTR,
 			     .by_daemon = true,
 			     .setattr = {.inode = u->inode, .file = u->file, .set_mtime = true}};
-	const bool has_partial = u->partial.is_used;
+	const json_t *ranges = json_object_get(a->parameters, "ranges");
 	char checksum[SHA256_HEX_SIZE] = "";
-	enum err e = has_partial ? choose_shrinking(u) : admit(a, takes_ranges);
+	enum err e = reads_partial(u) ? choose_shrinking(u) : admit(a, u->takes_ranges);
 
 	memset(checksum, '0', sizeof(checksum) - 1);
-	if (!e && !takes_ranges)
+	if (!e && !u->takes_ranges)
 		e = write_range(u, (struct span){0, u->size}, checksum);
-	for (size_t i = 0; !e && takes_ranges && file_patch_range(a, i).len; i++)
-		e = write_range(u, file_patch_range(a, i), checksum);
-	if (!e && has_partial)
+	for (size_t i = 0; !e && u->takes_ranges && i < json_array_size(ranges); i++)
+		e = write_range(u, file_patch_range(ranges, i), checksum);
+	if (!e && u->partial.is_used)
 		e = verify_partial(u, checksum);
 	if (e && e != ERR_AGAIN) /* Another attempt with these bytes would fail again. */
 		close_partial(u, false);
@@ -734,12 +859,38 @@ static enum err store(struct upload *u)
 	u->inode = ev.make.inode;
 	u->file = ev.make.file;
 	e = file_patch_begin(&u->edit, u->file, u->size);
+	u->takes_ranges = e == ERR_OK;
 	if (!e || e == ERR_NOTSUP)
-		e = fill(u, !e);
+		e = fill(u);
 	e = e ? e : give_name(u);
+	if (e && u->bypass.is_on && u->partial.fd >= 0)
+		keep_bypassed(u);
 	const enum err release_error = host_release(u->edit.host, u->file, true);
 
 	return e ? e : release_error;
+}
+
+static enum err store_through_partial(struct upload *u)
+{
+	const enum err e = complete_partial(u);
+
+	return e ? e : store(u);
+}
+
+/* Store an upload as it arrives.  If the sender falls behind, go on with the partial upload. */
+static enum err store_with_bypass(struct upload *u)
+{
+	u->bypass.is_on = true;
+	u->bypass.began_usec = clock_usec();
+	const enum err e = store(u);
+
+	if (!u->bypass.is_late)
+		return e;
+	if (u->partial.fd < 0 || u->partial.size != u->bypass.written + u->bypass.waiting)
+		return edit_refuse(u->edit.a, ERR_AGAIN, INTERRUPTED);
+	u->bypass.is_on = false;
+	u->digest = (struct hash){};
+	return store_through_partial(u);
 }
 
 static enum err receive(struct upload *u)
@@ -756,11 +907,14 @@ static enum err receive(struct upload *u)
 	if (field_number(a->parameters, "offset") != u->partial.size)
 		return edit_refuse(a, ERR_AGAIN, INTERRUPTED);
 	e = edit_make_parents(&u->edit);
-	if (!e && u->partial.is_used) {
-		e = admit(a, false);
-		e = e ? e : complete_partial(u);
-	}
-	return e ? e : store(u);
+	if (e)
+		return e;
+	if (!u->partial.is_used)
+		return store(u);
+	if (may_bypass_partial(u))
+		return store_with_bypass(u);
+	e = admit(a, false);
+	return e ? e : store_through_partial(u);
 }
 
 static void add_digest(struct asked *a, const struct upload *u)
