@@ -151,6 +151,7 @@ static json_t *entry_json(struct host *h, const struct shown *entry, const char 
 	host_unlock(h);
 	if (e || !name)
 		return NULL;
+	sums.wants_only_totals = true;
 	if (!is_brief && is_dir)
 		add_up_directory(h, entry, &sums);
 	else if (!is_brief)

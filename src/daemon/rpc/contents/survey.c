@@ -127,7 +127,7 @@ static enum err step(struct surveying *v, struct tally *t)
 	host_lock(v->h);
 	const enum err e = tally_next(t, host_node(v->h), &f);
 
-	if (!e) {
+	if (!e && !v->s->wants_only_totals) {
 		add_reason_to_stay(v, &f);
 		add_pinned_absent(v, &f);
 	}
@@ -137,7 +137,8 @@ static enum err step(struct surveying *v, struct tally *t)
 		return e == ERR_AGAIN ? ERR_OK : e;
 	if (v->has_bucket && f.local && !hostbucket_remote_bytes(v->h, f.shown, &remote) && remote)
 		tally_add(&v->s->in_bucket, MIN(remote, f.local));
-	check_contents(v, &f);
+	if (!v->s->wants_only_totals)
+		check_contents(v, &f);
 	return ERR_OK;
 }
 

@@ -19,6 +19,7 @@ struct survey { /* zeroed, except for the request */
 	/* The request: */
 	uint64_t until_usec; /* monotonic; 0: no limit */
 	uint64_t files_max; /* stop after more files than this; 0: no limit */
+	bool wants_only_totals; /* and in_bucket; the other results need more reads of each file */
 	/* NULL, or a zeroed sum for each member.  It gets the evictable files that depend on that
 	 * member although it has not passed the last silence_check_keepers().  Such a survey also
 	 * waits a few seconds for the promises that are on their way. */
