@@ -37,6 +37,7 @@ EXTRA_DIST += bench/local/local.py bench/local/localrows.py bench/local/places.p
 EXTRA_DIST += bench/local/idle_folders.py bench/local/lookups.py bench/local/old_copy.py
 EXTRA_DIST += bench/local/adopt.py bench/local/growth.py bench/local/watch.py bench/local/web.py
 EXTRA_DIST += bench/local/builds.py bench/local/desktop.py bench/local/ignored_build.py
+EXTRA_DIST += bench/local/status.py bench/local/upload_bytes.py
 EXTRA_DIST += bench/local/census.py bench/local/web_files.py bench/local/web_photos.py
 
 noinst_PROGRAMS += bench/space/timeshift.so
