@@ -76,7 +76,7 @@ def the_last_copy_stays(make):
     assert uncached(a.path("one")) == files["one"]
     b.run("evict", b.dir, code=13)
     b.run("leave", "docs", code=13)
-    assert "keeper" in b.error
+    assert "keeps a full copy" in b.error
 
 
 def a_keeper_hands_over(make):

@@ -208,7 +208,7 @@ def the_last_member_reaches_a_clean_status(make, count):
     restore = "peerfs restore --unreadable docs"
     assert commands(nas)[1:] == [restore]
     nas.run(*restore.split()[1:], code=PARTLY)
-    assert "keeper" not in nas.error
+    assert "full copy" not in nas.error
 
     assert "--unreadable" not in nas.run("status") + nas.run("why", nas.path("photo-0"))
     copy = os.path.join(nas.home, "copy")

@@ -132,10 +132,10 @@ def role_warns_about_the_only_keeper(make):
 def role_says_how_to_get_a_full_copy_back(make):
     laptop, nas = folder_of(make, "laptop", "nas")
     share(laptop, nas)
-    assert "keeper" not in laptop.run("role", "nas", "writer")
+    assert "full copy" not in laptop.run("role", "nas", "writer")
     said = laptop.run("role", "nas", "reader")
     assert "no longer keeps a full copy" in said and "only copy" not in said
-    assert "keeper" not in laptop.run("role", "nas", "reader")
+    assert "full copy" not in laptop.run("role", "nas", "reader")
     laptop.run("role", "nas", "writer")
     nas.run(*said.split("run on it: peerfs ")[1].split())
     laptop.run("wait", "docs", "--copies", "1")

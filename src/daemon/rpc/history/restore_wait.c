@@ -73,7 +73,7 @@ static void name_keeper(struct restore_wait *w, const struct device_id *keeper)
 {
 	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 
-	(void)snprintf(w->keeper, sizeof(w->keeper), "a NAS");
+	(void)snprintf(w->keeper, sizeof(w->keeper), "a computer with a full copy");
 	if (!members)
 		return;
 	host_lock(w->host);
