@@ -4,13 +4,31 @@
 Both are old images of a device whose life went on.  Each life goes on as an incarnation of its own.
 """
 
+import contextlib
 import os
 import shutil
+import sqlite3
+import subprocess
+import sys
 
 import pytest
 
+import restoring
 from daemons import halt
 from devices import eventually, helper, pair, read, same, tree, write
+
+JOB = """
+import os, sqlite3
+db = sqlite3.connect("results.db")
+db.execute("pragma journal_mode=wal")
+db.execute("create table results(n)")
+db.execute("insert into results values (1)")
+db.commit()
+model = os.open("model", os.O_WRONLY | os.O_CREAT)
+os.write(model, b"half")
+print(flush=True)
+input()
+"""
 
 
 @helper
@@ -80,3 +98,35 @@ def put_back(make):
     assert contents(a) == sorted([b"base later", b"base again", b"from beta", b"in the backup",
                                   b"after the backup", b"before it has heard of what it did"])
     assert not a.status()["forks"] and not b.status()["forks"]
+
+
+def rows_in(path):
+    with contextlib.closing(sqlite3.connect(path)) as db:
+        return db.execute("select count(*) from results").fetchone()[0]
+
+
+@pytest.mark.slow(2)
+def files_that_were_open_during_the_backup_do_not_replace_the_finished_ones(make):
+    nas, node = pair(make)
+    nas.run("keep", "docs", "all")
+    node.await_keeper()
+    job = subprocess.Popen([sys.executable, "-c", JOB], cwd=node.path(), stdin=subprocess.PIPE,
+                           stdout=subprocess.PIPE)
+    assert job.stdout.readline()
+    node.kill()
+    job.kill()
+    job.communicate()
+    node.unmount()
+    backup = restoring.back_up(node)
+    node.start()
+    write(node.path("model"), b"finished")
+    with contextlib.closing(sqlite3.connect(node.path("results.db"))) as db, db:
+        db.execute("insert into results values (2)")
+    node.run("wait", "--copies", "1")
+    node.stop()
+    restoring.restore_files(node, backup)
+    node.start()
+    node.run("wait", "--pushed")
+    nas.run("wait", "--pulled")
+    assert read(nas.path("model")) == b"finished"
+    assert rows_in(nas.path("results.db")) == 2

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A gateway that was restored from a backup lets nobody back in.  Other accidents end nothing."""
 
+import os
 import urllib.parse
 
 import pytest
@@ -99,6 +100,22 @@ def a_restore_under_the_running_daemon_is_found_at_the_next_start(make):
     write(record, backup)
     nas.stop()
     nas.start()
+    assert notes(nas) == {"restored"}
+
+
+def a_backup_of_the_last_release_is_found_by_a_later_change(make):
+    nas, laptop = pair(make)
+    write(nas.path("earlier"), b"text")
+    nas.stop()
+    backup = restoring.back_up(nas)
+    os.unlink(backup + "/data/last-run")  # That release has no such file.
+    nas.start()
+    write(nas.path("later"), b"text")
+    eventually(lambda: read(laptop.path("later")) == b"text", what="the later change")
+    nas.stop()
+    restoring.restore_files(nas, backup)
+    nas.start()
+    eventually(lambda: os.path.exists(nas.path("later")), what="the member's news")
     assert notes(nas) == {"restored"}
 
 

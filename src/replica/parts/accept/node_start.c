@@ -24,9 +24,14 @@
  * a bundle goes into a new one, for it has not seen that; when both lives have sent bundles, the
  * log has forked (log_fork.c).
  *
+ * A backup may have drafts whose files this device has finished since.  Their versions must not
+ * take the names from the finished ones.  The timestamps of a moved store with drafts therefore
+ * ignore the wall clock at first, and follow only the changes that it knows.
+ *
  * I1  a device that has begun has an incarnation
  */
 #include "replica/parts/accept/node_start.h"
+#include "base/duration.h"
 #include "replica/content/content_database.h"
 #include "replica/content/flushed.h"
 #include "replica/content/open_files.h"
@@ -39,10 +44,14 @@
 #include "replica/parts/time/node_clock.h"
 
 #define LEAP_MS 1000
+/* A database gets its version only some steps after the start. */
+constexpr uint64_t OLD_STAMPS_USEC = 60 * SECOND_USEC;
 
 struct node_start {
 	int64_t ahead_ms; /* how far the clock was ahead of that, at the last write */
 	bool was_outlived;
+	struct where left; /* the end of the incarnation that a moved store has left in this run */
+	uint64_t old_stamps_until_usec;
 };
 
 enum err node_replay_inc(struct tree_state *tree, struct bytes body)
@@ -143,6 +152,10 @@ static enum err begin_incarnation(struct node *n, bool has_loaded)
 
 static enum err node_begin_incarnation(struct node *n)
 {
+	const struct log_inc *old = log_find(n->log, log_current(n->log));
+
+	if (old && n->write.moved && !n->write.fresh)
+		n->start->left = (struct where){old->inc, old->seq};
 	return begin_incarnation(n, false);
 }
 
@@ -266,12 +279,21 @@ uint64_t node_start_incarnation(const struct node *n)
 	return log_current(n->log);
 }
 
+static void hold_back_stamps(struct node *n, const struct event *)
+{
+	if (n->step.now < n->start->old_stamps_until_usec)
+		node_clock_hold_back_stamps(n);
+}
+
 enum err node_begin(struct node *n)
 {
 	if (write_state_is_started(&n->write) || !node_roster_admits(n))
 		return ERR_OK;
 	write_state_start(&n->write, log_current(n->log) != 0);
 	write_state_set_cuts_due(&n->write, true);
+	if (n->write.moved && content_works(n->content))
+		n->start->old_stamps_until_usec = n->step.now + OLD_STAMPS_USEC;
+	hold_back_stamps(n, nullptr);
 	log_end_life(n->log); /* a copy of this store may be started, too */
 	node_accept_look(n);
 	const enum err e = content_review_names(n->content); /* see node_hand_over() */
@@ -355,6 +377,10 @@ bool node_accept_outlived(const struct node *n, uint64_t seq)
 
 bool node_start_was_outlived(const struct node *n)
 {
+	const struct log_inc *left = log_find(n->log, n->start->left.inc);
+
+	if (left && left->seq > n->start->left.seq)
+		return true;
 	return n->start->was_outlived;
 }
 
@@ -462,6 +488,7 @@ static void check(struct node *n)
 const struct part node_start_part = {
 	PART_STATE(start),
 	.waits_for = DOUBT_UNSETTLED,
+	.begin_step = hold_back_stamps,
 	.end_step = node_accept_go_on,
 	.deadline = deadline,
 	.check = check,

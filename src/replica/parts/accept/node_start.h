@@ -17,8 +17,9 @@ uint64_t node_start_incarnation(const struct node *n);
  * one is due; node_accept_told() begins it. */
 bool node_accept_outlived(const struct node *n, uint64_t seq);
 enum err node_accept_told(struct node *n, uint64_t seq) MUST_USE;
-/* Return true if, in this run, a member had bundles of the current incarnation that this store has
- * not written.  The store is then a restored backup, or has a copy that was used. */
+/* Return true if, in this run, a member had bundles that this store has not written, of the
+ * incarnation with which it has started.  It is then a restored backup, or has a copy that was
+ * used. */
 bool node_start_was_outlived(const struct node *n);
 /* Return true if another incarnation of this device goes on from the current one.  A copy of this
  * store has then written to the folder. */

@@ -187,6 +187,11 @@ static void node_clock_begin_step(struct node *n, const struct event *ev)
 		n->step.stamp_lag_ms = MAX(c->clocks.own_ms + correction_ms - c->held_ms, 0);
 }
 
+void node_clock_hold_back_stamps(struct node *n)
+{
+	n->step.stamp_lag_ms = MAX(n->step.wall_ms, 0);
+}
+
 /* ---- peers ---- */
 
 static enum err tell(struct node *n, struct peer *p, bool ask)
