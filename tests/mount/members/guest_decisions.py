@@ -7,10 +7,12 @@ import signal
 
 import pytest
 
+import control
 from devices import eventually, freeze, helper, read, write
 from exchanges import Share, files_in, put
 from findings import cure
 from released import Released
+from stepped import Stepped
 from terminal import Terminal
 
 FAILED, USAGE, PARTLY, REFUSED, NO_SUCH, LAST_COPY = 1, 2, 3, 9, 10, 13
@@ -126,6 +128,27 @@ def retire_needs_an_answer_from_the_guest(make):
     eventually(lambda: s.owner.status(s.folder)["connected"] == 1)
     s.owner.run("retire", "dan")
     assert read(s.ours("last")) == b"last"
+
+
+@pytest.mark.slow(3)
+def retire_prints_no_error_about_a_helper_that_has_just_left(make):
+    s = share_files(make, {"brief": b"brief"})
+    for name in "one", "two":
+        invitation = s.owner.run("invite", s.folder, "--role", "helper", "--print")
+        server = make(name)
+        server.run("join", invitation.split()[-1], "--no-mount")
+        server.stop()  # The test decides when it leaves.
+
+    def helpers():
+        peers = control.call(s.owner.home, "peers", {})["parameters"]["peers"]
+        return [peer["name"] for peer in peers if peer["role"] == "helper"]
+
+    terms = os.path.join(s.owner.home, "data", "exchanges", s.id, "share.json")
+    command = Stepped(s.owner, "retire", "dan", "--force").until(lambda: not os.path.exists(terms))
+    command.until(lambda: len(helpers()) == 1)
+    request = {"device": helpers()[0], "folder": s.folder, "force": True}
+    assert "error" not in control.call(s.owner.home, "retire", request)
+    assert "not a member" not in command.finish()
 
 
 @helper

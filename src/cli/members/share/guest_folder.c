@@ -68,6 +68,32 @@ static int take_marker(const char *id)
 
 /* ---- removing ---- */
 
+static bool has_left(const json_t *member)
+{
+	json_auto_t *peers = peek_daemon("peers", nullptr);
+	const json_t *members = json_object_get(peers, "peers");
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *now = json_array_get(members, i);
+
+		if (field_is(now, "folder", field_text(member, "folder")) &&
+		    field_is(now, "device", field_text(member, "device")))
+			return field_is(now, "role", "none");
+	}
+	return members != nullptr;
+}
+
+/* A member that has heard of the share's end may leave by itself at any moment. */
+static bool dismiss(const json_t *member)
+{
+	json_auto_t *answer = peek_daemon(
+		"retire", json_pack("{s:o, s:s, s:b}", "device",
+				    json_sprintf("id/%s", field_text(member, "device")), "folder",
+				    field_text(member, "folder"), "force", true));
+
+	return answer || has_left(member);
+}
+
 /* Retire the user's computers and the helpers, so that they learn that the folder has ended. */
 static void dismiss_members(const char *name)
 {
@@ -82,8 +108,8 @@ static void dismiss_members(const char *name)
 			continue;
 		if (field_flag(member, "self") || field_flag(member, "sheet"))
 			continue;
-		(void)guest_terms_call("retire", member, json_pack("{s:b}", "force", true));
-		if (wording_is_reachable(member)) /* It leaves by itself, or its status says how. */
+		/* It then leaves by itself, or its status says how. */
+		if (dismiss(member) && wording_is_reachable(member))
 			continue;
 		output_warn(
 			"if %s still lists the folder \"%s\", run there: peerfs leave %s --force",
