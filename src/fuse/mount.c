@@ -38,8 +38,6 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define READAHEAD (1u << 20)
-
 #define EXPIRE_ONLY 1 /* <linux/fuse.h> of Linux 6.2, protocol 7.38 */
 #define DIRECT_WRITE_MINOR 39 /* Linux 6.6 */
 #define EXPIRE_MINOR 38
@@ -126,7 +124,6 @@ static void init(void *arg, struct fuse_conn_info *conn)
 	if (m->acl)
 		conn->want |= acl;
 	conn->max_write = MOUNT_WRITE_MAX;
-	conn->max_readahead = READAHEAD;
 	conn->max_background = MOUNT_BACKGROUND;
 	conn->congestion_threshold = MOUNT_BACKGROUND;
 	conn->time_gran = 1;
