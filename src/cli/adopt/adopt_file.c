@@ -7,12 +7,16 @@
 #include "mount/import_ioctl.h"
 #include "mount/virtual.h"
 #include "os/fdio.h"
+#include "os/parallel.h"
+#include "store/cores.h"
 #include <endian.h>
 #include <fcntl.h>
 #include <linux/limits.h>
+#include <stdatomic.h>
 #include <sys/xattr.h>
 
 #define PAGE 4096u
+#define READ_BACK_STEP (16 * (uint64_t)ADOPT_BLOCK) /* between two reports of progress */
 #define LOST_OWNER "owner or group"
 #define LOST_ACL "access control list"
 #define LOST_XATTRS "extended attributes"
@@ -127,24 +131,78 @@ static int verify_block(struct adopt_io *io, int copy, struct span block)
 	return advance(io, block.len);
 }
 
+struct read_back { /* of a part of a copy, by one or two threads */
+	struct adopt_io *io;
+	int copy;
+	uint64_t end;
+	_Atomic uint64_t next; /* the first block that no thread has taken */
+	atomic_uint threads; /* that have begun */
+	atomic_int error;
+	_Atomic uint64_t checksum;
+};
+
+static void read_blocks_back(void *read_back)
+{
+	struct read_back *r = read_back;
+	const unsigned thread = r->threads++;
+	uint8_t *buffer = thread == 0 ? r->io->original : r->io->copy;
+
+	assert(thread < 2);
+	for (uint64_t off; !r->error && (off = atomic_fetch_add(&r->next, ADOPT_BLOCK)) < r->end;) {
+		const struct span block = {off, MIN(r->end - off, ADOPT_BLOCK)};
+		const int error = read_block(r->copy, buffer, block);
+
+		if (error)
+			r->error = error;
+		else
+			r->checksum ^= block_checksum(buffer, block);
+	}
+}
+
+/* Compute the checksum of a copy.  The daemon decrypts each read on one core, so two run at once.
+ */
+static int read_copy_back(struct adopt_io *io, int copy, uint64_t size, uint64_t *ret_checksum)
+{
+	const size_t threads = size >= 2 * (uint64_t)ADOPT_BLOCK && cores_usable() > 1 ? 2 : 1;
+
+	*ret_checksum = 0;
+	for (uint64_t off = 0; off < size; off += READ_BACK_STEP) {
+		struct read_back r = {.io = io,
+				      .copy = copy,
+				      .end = MIN(off + READ_BACK_STEP, size),
+				      .next = off};
+
+		parallel_run("read-back", threads, read_blocks_back, &r);
+		const int error = r.error ? r.error : advance(io, (r.end - off + 1) / 2);
+
+		if (error)
+			return error;
+		*ret_checksum ^= r.checksum;
+	}
+	return 0;
+}
+
 /* Write all bytes, and then read them back from the stored chunks.  Zeros become holes again. */
 static int import(struct adopt_io *io, int original, uint64_t size, int copy, uint64_t *checksum)
 {
-	uint64_t sums[2] = {0, 0};
+	uint64_t stored = 0;
 
-	for (unsigned is_check = 0; is_check < 2; is_check++)
-		for (uint64_t off = 0; off < size; off += ADOPT_BLOCK) {
-			const struct span block = {off, MIN(size - off, ADOPT_BLOCK)};
-			int error = read_block(is_check ? copy : original, io->original, block);
+	*checksum = 0;
+	for (uint64_t off = 0; off < size; off += ADOPT_BLOCK) {
+		const struct span block = {off, MIN(size - off, ADOPT_BLOCK)};
+		int error = read_block(original, io->original, block);
 
-			if (!error && !is_check)
-				error = write_block(copy, io->original, block);
-			if (error || (error = advance(io, (block.len + is_check) / 2)))
-				return error;
-			sums[is_check] ^= block_checksum(io->original, block);
-		}
-	*checksum = sums[0];
-	return sums[0] == sums[1] ? 0 : ADOPT_DIFFERENT;
+		if (!error)
+			error = write_block(copy, io->original, block);
+		if (error || (error = advance(io, block.len / 2)))
+			return error;
+		*checksum ^= block_checksum(io->original, block);
+	}
+	const int error = read_copy_back(io, copy, size, &stored);
+
+	if (error)
+		return error;
+	return stored == *checksum ? 0 : ADOPT_DIFFERENT;
 }
 
 static bool begin_import(const struct stat *st, int copy, const char *path)

@@ -50,7 +50,8 @@ def check_a_new_copy(device, data):
 def only_shared_files_become_chunks(make):
     a = make("alpha")
     files = {"photo": DATA, "same": DATA, "note": os.urandom(5000), "zeros": bytes(MIB),
-             "repeats": b"ab" * MIB, "dir/secret": os.urandom(MIB), ".peerfsignore": b"secret\n"}
+             "repeats": b"ab" * (9 * MIB + 1), "dir/secret": os.urandom(MIB),
+             ".peerfsignore": b"secret\n"}
     put(a.dir, files)
     a.run("create", "docs", a.dir, "--adopt")
     assert stored(a, "data") < 2 * MIB and 6 * MIB < stored(a) < 7 * MIB
