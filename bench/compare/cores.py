@@ -14,7 +14,7 @@ from pathlib import Path
 
 from filesystems import Disk, FileSystem, Peerfs, read_file, run
 from large_files import random_blocks, read_exactly, touch_memory, write_file
-from meter import Turn, rotated, run_round, settle
+from meter import Cost, Turn, rotated, run_round, settle
 from workstation import REFERENCES, Contenders
 
 PHOTO_MIB = 4
@@ -65,17 +65,55 @@ def make_jobs(home: Path, mib: int) -> dict[str, Job]:
         "random": read_at_random}
 
 
-def measure_job(work: str, job: Job, systems: dict[str, FileSystem], mib: int) -> None:
-    if work in COLD:
-        for system in systems.values():
-            system.make_cold()
-    turns = [Turn(name, partial(job, system.mount), system.daemons,
-                  prepare=partial(touch_memory, 4 * mib)) for name, system in systems.items()]
-    for name, cost in run_round(turns, is_deferred=work not in COLD).items():
+def show(work: str, costs: dict[str, Cost]) -> None:
+    for name, cost in costs.items():
         print(f"{name}-cores-{work}-elapsed {cost.elapsed:.6g} s")
         print(f"{name}-cores-{work}-cpu {cost.processor:.6g} s")
         print(f"{name}-cores-{work}-busy {(cost.processor - cost.deferred) / cost.elapsed:.3g} "
               "cores", flush=True)
+
+
+def write_and_show_thread(job: Job, name: str, system: FileSystem) -> None:
+    """Run the copy, and print the CPU time of the daemon's threads for which cp waits."""
+    before = system.daemons.thread_cpu("fuse")
+    job(system.mount)
+    after = system.daemons.thread_cpu("fuse")  # Spare threads end after two idle seconds.
+    seconds = sum(used - before.get(thread, 0) for thread, used in after.items())
+    print(f"{name}-cores-write-thread {seconds:.6g} s")
+
+
+def make_work(work: str, job: Job, name: str, system: FileSystem) -> Callable[[], object]:
+    if work == "write" and isinstance(system, Peerfs):
+        return partial(write_and_show_thread, job, name, system)
+    return partial(job, system.mount)
+
+
+def measure_job(work: str, job: Job, systems: dict[str, FileSystem], mib: int) -> None:
+    if work in COLD:
+        for system in systems.values():
+            system.make_cold()
+    turns = [Turn(name, make_work(work, job, name, system), system.daemons,
+                  prepare=partial(touch_memory, 4 * mib)) for name, system in systems.items()]
+    show(work, run_round(turns, is_deferred=work not in COLD))
+
+
+def adopt(system: FileSystem) -> None:
+    """Turn a directory into a new folder.  A reference only copies it, and does not verify it."""
+    if isinstance(system, Peerfs):
+        system.peerfs("create", "adopted", system.home / "adopted", "--adopt")
+    else:
+        copy(sorted((system.home / "adopted").iterdir()), system.mount / "adopted")
+
+
+def measure_adoption(original: Path, systems: dict[str, FileSystem], mib: int) -> None:
+    for system in systems.values():
+        run("cp", "-r", original, system.home / "adopted")
+    show("adopt", run_round([Turn(name, partial(adopt, system), system.daemons,
+                                  prepare=partial(touch_memory, 4 * mib))
+                             for name, system in systems.items()]))
+    for system in systems.values():
+        run("diff", "-r", original,
+            (system.home if isinstance(system, Peerfs) else system.mount) / "adopted")
 
 
 def measure(contenders: Contenders, home: Path, mib: int, rounds: int) -> None:
@@ -90,6 +128,7 @@ def measure(contenders: Contenders, home: Path, mib: int, rounds: int) -> None:
         settle([system.daemons for system in systems.values()])
         for work, job in jobs.items():
             measure_job(work, job, systems, mib)
+        measure_adoption(home / "parts", systems, mib)
         for name, system in systems.items():
             run("cmp", home / "large", system.mount / "large")
             for directory in "photos", "parts":

@@ -3,6 +3,9 @@
 
 A real line delivers blocks one by one, which costs more CPU time than the bursts of loopback.
 Use --mbit to see that cost.
+
+All computers share this machine's cores.  If those are all busy, the elapsed time follows the CPU
+time instead of the line, so each step also prints the number of busy cores.
 """
 
 import shutil
@@ -22,12 +25,13 @@ def measure_step(households: list[Household], step: Step, expected: Path, mib: i
     before = {one: read_counters(one) for one in households}
     elapsed = {}
     for one in households:
-        touch_memory(4 * mib)
+        touch_memory(5 * mib)  # Two disks in memory, their page caches, and the data log.
         elapsed[one] = take_turn(one, step, step.works[0], expected)
     settle(computers)
     for one in households:
         costs = {key: value - before[one][key] for key, value in read_counters(one).items()}
         show(one, step.name, costs | {"elapsed": elapsed[one]})
+        print(f"{one.name}-{step.name}-busy {costs['cpu'] / elapsed[one]:.3g} cores", flush=True)
 
 
 def measure(builds: dict[str, Path], home: Path, mib: int, rounds: int, mbit: int | None) -> None:

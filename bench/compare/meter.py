@@ -77,6 +77,17 @@ class Daemons:
                 self.seconds[pid] = own + children / os.sysconf("SC_CLK_TCK")
         return sum(self.seconds.values())
 
+    def thread_cpu(self, name: str) -> dict[Path, float]:
+        """Return the CPU time of each running thread with that name."""
+        seconds = {}
+        for pid in self.seconds:
+            for thread in Path(f"/proc/{pid}/task").glob("*"):
+                with contextlib.suppress(OSError):  # it has ended
+                    if (thread / "comm").read_text("utf-8") == f"{name}\n":
+                        nanoseconds = (thread / "schedstat").read_text("ascii").split()[0]
+                        seconds[thread] = int(nanoseconds) / 1e9
+        return seconds
+
     def active(self) -> bool:
         """Return whether a thread runs, or waits for a CPU or the disk."""
         for pid in self.seconds:
