@@ -7,6 +7,10 @@
  * (replica/content/early.h), and removes the segment, whose pages the kernel has not written yet.
  * files_data_drop() has the order that makes this safe in a power failure.
  *
+ * From the second window on, a follower does the ingestion beside the writer
+ * (store/early_thread.h).  The writer then only waits for its result.  If there is none, the writer
+ * ingests the window itself, so the windows end at the same places with and without a follower.
+ *
  * I1  a segment is dropped only if no draft needs it, and no write to it still awaits its step
  */
 #include "folder/hostearly.h"
@@ -14,15 +18,28 @@
 #include "os/clock.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/query/node_query.h"
+#include "store/early_thread.h"
 
 #define STRIDE (UINT64_C(1) << 20) /* of a file, between two decisions */
 #define WINDOWS_IN_FREE_SPACE 20 /* fewer would not fit into one segment (hostspace.c) */
 #define SEALER_WAIT_MS 250
+#define FOLLOWER_PATIENCE_MS 500 /* for a stride; a slower writer hardly notices an ingestion */
 #define NEXT_SAVE_USEC 1000000 /* for which another save is expected after one */
 /* Saves flush the data log, so an ingestion then only frees space.  Fewer of them cost less. */
 #define WINDOW_BESIDE_SAVES (EARLY_BYTES_MAX - HOSTEARLY_WINDOW)
 /* This holds the longest draft in the data log and in packs, and leaves space for other work. */
 #define FREE_SPACE_FOR_TWO_COPIES (3 * CONTENT_BUSY_BYTES)
+
+static bool wants_follower(struct early_offer offer)
+{
+	if (offer.follower)
+		return true;
+	/* The file may stay small, or turn out to be a copy of a stored one. */
+	if (!offer.has_stored_window)
+		return false;
+	/* A follower that has given up is not replaced, as each would begin the window anew. */
+	return offer.logged < 2 * STRIDE;
+}
 
 enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t disk_free,
 				       enum hostearly_saves saves)
@@ -40,7 +57,7 @@ enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t disk_f
 		return HOSTEARLY_INGEST;
 	/* A save flushes the data log, and would have to wait for all the delayed bytes. */
 	if (offer.verdict == EARLY_POSSIBLE && !expects_save)
-		return HOSTEARLY_DELAY_WRITEBACK;
+		return wants_follower(offer) ? HOSTEARLY_FOLLOW : HOSTEARLY_DELAY_WRITEBACK;
 	/* The end of the previous file of a copy is soon stored.  Other drafts may stay for ever,
 	 * so a writer waits only once. */
 	if (offer.verdict == EARLY_LOG_IS_SHARED && is_due &&
@@ -84,12 +101,19 @@ static enum hostearly_action decide(struct host *h, uint64_t file)
 	return hostearly_decide(offer, folder.disk_free, recent_saves(h));
 }
 
-void hostearly_flushing(struct host *h, uint64_t file)
+static struct early_offer query_offer(struct host *h, uint64_t file)
 {
 	host_lock(h);
-	const uint64_t size = node_query_early_offer(h->node, file, describe_folder(h)).size;
+	const struct early_offer offer = node_query_early_offer(h->node, file, describe_folder(h));
 
 	host_unlock(h);
+	return offer;
+}
+
+void hostearly_flushing(struct host *h, uint64_t file)
+{
+	const uint64_t size = query_offer(h, file).size;
+
 	if (size == 0 || size >= HOSTEARLY_WINDOW)
 		return;
 	const uint64_t now = clock_usec();
@@ -110,16 +134,46 @@ static bool is_needed(void *host, uint64_t segment)
 	return needed;
 }
 
-void hostearly_ingest(struct host *h, uint64_t file)
+void hostearly_follow(struct host *h, uint64_t file, unsigned patience_ms)
 {
+	struct early_thread *thread = sealer_early_thread(h->sealer);
+	struct early_job job;
+	bool lacks_thread = false;
+
+	/* Under the lock, no commit or other writer comes between the beginning and the start. */
+	host_lock(h);
+	const struct early_offer offer = node_query_early_offer(h->node, file, describe_folder(h));
+
+	if (early_thread_is_free(thread) &&
+	    node_query_early_follow(h->node, file, describe_folder(h), &job))
+		lacks_thread = !early_thread_start(thread, &job, patience_ms);
+	host_unlock(h);
+	if (lacks_thread) /* The replica waits for a report. */
+		(void)!host_step(h, &(struct event){.kind = EV_SEALED, .sealed.work = job.no});
+	if (offer.follower)
+		early_thread_extend(thread, offer.follower, offer.size);
+}
+
+/* Return true if the draft needs none of the bytes that it had in the data log. */
+static bool ingest_window(struct host *h, uint64_t file)
+{
+	const struct early_offer offer = query_offer(h, file);
 	struct early_job job;
 
-	files_data_begin_drop(h->files);
+	if (offer.follower &&
+	    early_thread_finish(sealer_early_thread(h->sealer), offer.follower, offer.size))
+		return true;
 	host_lock(h);
 	const bool has_begun = node_query_early_begin(h->node, file, describe_folder(h), &job);
 
 	host_unlock(h);
-	if (has_begun && !sealer_ingest_early(h->sealer, &job))
+	return has_begun && !sealer_ingest_early(h->sealer, &job);
+}
+
+void hostearly_ingest(struct host *h, uint64_t file)
+{
+	files_data_begin_drop(h->files);
+	if (ingest_window(h, file))
 		files_data_drop(h->files, is_needed, h);
 	files_data_end_drop(h->files);
 }
@@ -134,8 +188,10 @@ void hostearly_written(struct host *h, uint64_t file, struct span range)
 
 	if (action == HOSTEARLY_AWAIT_SEALER && sealer_wait(h->sealer, SEALER_WAIT_MS))
 		action = decide(h, file);
-	if (action == HOSTEARLY_DELAY_WRITEBACK)
+	if (action == HOSTEARLY_DELAY_WRITEBACK || action == HOSTEARLY_FOLLOW)
 		files_data_expect_drop(h->files, 2 * STRIDE);
+	if (action == HOSTEARLY_FOLLOW)
+		hostearly_follow(h, file, FOLLOWER_PATIENCE_MS);
 	if (action == HOSTEARLY_INGEST)
 		hostearly_ingest(h, file);
 }
@@ -165,6 +221,8 @@ void hostearly_end(struct host *h)
 	host_lock(h);
 	h->expects_bucket = true;
 	host_unlock(h);
+	/* A follower may have blocks of a removed file that the replica does not know yet. */
+	early_thread_cancel(sealer_early_thread(h->sealer), EARLY_THREAD_ANY_DRAFT);
 	(void)host_wait(h, (struct eventcount_limits){.timeout_ms = COLLECT_UNSHARED_WAIT_MS},
 			has_only_shared_blocks, h);
 	if (reclaim_is_busy(h->reclaim)) /* Dropped blocks stay in their pack until it is done. */

@@ -14,6 +14,7 @@
 enum hostearly_action {
 	HOSTEARLY_NOTHING,
 	HOSTEARLY_DELAY_WRITEBACK, /* the bytes in the data log will probably not be needed */
+	HOSTEARLY_FOLLOW, /* delay the write-back, and let another thread ingest the bytes so far */
 	HOSTEARLY_AWAIT_SEALER, /* and then decide again */
 	HOSTEARLY_INGEST,
 };
@@ -36,6 +37,10 @@ void hostearly_flushing(struct host *h, uint64_t file);
 /* Ingest the draft of an open file if that is possible, and remove the data log.  Call it without
  * the lock.  A failure leaves the bytes in the log, so none is returned. */
 void hostearly_ingest(struct host *h, uint64_t file);
+
+/* Start a follower for an open file, or tell the running one of the draft's size.  A new follower
+ * gives up when it has waited patience_ms for that.  Call it without the lock. */
+void hostearly_follow(struct host *h, uint64_t file, unsigned patience_ms);
 
 /* Decide and act after a write has succeeded.  Call it without the lock. */
 void hostearly_written(struct host *h, uint64_t file, struct span range);

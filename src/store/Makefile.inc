@@ -6,6 +6,7 @@ libsys_a_SOURCES += \
 	src/store/block.c src/store/block.h \
 	src/store/cores.c src/store/cores.h \
 	src/store/datalog.c src/store/datalog.h \
+	src/store/early_thread.c src/store/early_thread.h \
 	src/store/empty_ranges.c src/store/empty_ranges.h \
 	src/store/fdcache.c src/store/fdcache.h \
 	src/store/files.c src/store/files.h \

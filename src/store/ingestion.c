@@ -45,6 +45,7 @@
 #define MAP_MIN (64u << 10) /* where bytes are absent, no more than this is mapped */
 #define FILL_TRIES 3
 #define MAP_START (512u << 10)
+#define SIZE_UNKNOWN ((uint64_t)INT64_MAX) /* of a follower's window, until that ends */
 #define MAP_ZEROS_MAX (UINT64_C(1) << 62) /* mapping a hole costs nothing for its length */
 
 struct level { /* entries of one depth of the tree */
@@ -597,11 +598,31 @@ static enum err job_fill_once(struct ingestion *j)
 	return ERR_OK;
 }
 
+/* Store the chunks that a follower has cut, and wait for the writer. */
+static enum err job_await_writer(struct ingestion *j)
+{
+	const uint64_t before = j->advice.read_end;
+	bool is_final = false;
+	enum err e = batch_flush(j);
+
+	if (!e)
+		e = j->hooks.await_writer(j->hooks.arg, &j->advice.read_end, &is_final);
+	if (e)
+		return e;
+	assert(j->advice.read_end > before || (is_final && j->advice.read_end == before));
+	if (is_final)
+		j->size = j->advice.end = j->advice.read_end;
+	return ERR_OK;
+}
+
 /* A block of the base may move between mapping and copying (store/rewrite). */
 static enum err job_fill(struct ingestion *j)
 {
 	enum err e = j->file ? ERR_NODATA : ERR_NOENT; /* an import waits for its next write */
 
+	if (j->hooks.await_writer && j->size == SIZE_UNKNOWN &&
+	    j->off + (j->end - j->start) == j->advice.read_end)
+		return job_await_writer(j);
 	for (int tries = 0; tries < FILL_TRIES && e == ERR_NOENT; tries++)
 		e = job_fill_once(j);
 	return e;
@@ -1156,6 +1177,10 @@ static enum err ingest_early(struct ingestion *j, const struct early_job *early)
 
 	if (!e && !early->is_first)
 		e = job_resume(j, &early->base);
+	if (!e && j->hooks.await_writer) {
+		assert(!j->desk->boundaries.has_guide); /* Its advice would need the size. */
+		j->size = j->advice.end = SIZE_UNKNOWN;
+	}
 	if (!e)
 		e = job_walk(j);
 	if (!e)
@@ -1163,9 +1188,10 @@ static enum err ingest_early(struct ingestion *j, const struct early_job *early)
 	return e ? e : job_manifest(j);
 }
 
-enum err ingestion_run_early(struct ingestion_context *context, const struct early_job *early)
+enum err ingestion_run_early(struct ingestion_context *context, const struct early_job *early,
+			     struct ingestion_hooks hooks)
 {
-	struct ingestion *j = ingestion_new(context, (struct ingestion_hooks){0});
+	struct ingestion *j = ingestion_new(context, hooks);
 
 	if (!j) { /* The replica waits for a report. */
 		(void)context->c.step(context->c.arg,

@@ -4,7 +4,7 @@
  *
  * An ingestion runs on its caller's thread, and takes the node's lock for short queries.  There are
  * three kinds: of a committed draft, of a draft that is still growing, and of an imported file.
- * sealer.c and imports.c decide when they run, and when their blocks are flushed.
+ * sealer.c, early_thread.c and imports.c decide when they run, and when their blocks are flushed.
  */
 #ifndef PEERFS_INGESTION_H
 #define PEERFS_INGESTION_H
@@ -48,6 +48,9 @@ struct ingestion_hooks { /* each may be NULL */
 	enum err (*before_lookup)(void *arg, const struct ingestion *j);
 	/* An import is about to report blocks that are not flushed. */
 	void (*before_report)(void *arg);
+	/* A follower has read *size bytes.  Wait until the draft has more or the window ends, and
+	 * update *size.  Set *ret_is_final at the window's end.  An error ends the ingestion. */
+	enum err (*await_writer)(void *arg, uint64_t *size, bool *ret_is_final);
 };
 
 /* Return NULL if there is no memory. */
@@ -70,10 +73,11 @@ void ingestion_fail(struct ingestion *j, enum err e);
  * then be repeated later. */
 bool ingestion_report(struct ingestion *j) MUST_USE;
 
-/* Carry out, flush and report an early ingestion that has begun (replica/content/early.h). */
+/* Carry out, flush and report an early ingestion that has begun (replica/content/early.h).  With
+ * the hook await_writer(), it is a follower. */
 struct early_job;
-enum err ingestion_run_early(struct ingestion_context *context,
-			     const struct early_job *early) MUST_USE;
+enum err ingestion_run_early(struct ingestion_context *context, const struct early_job *early,
+			     struct ingestion_hooks hooks) MUST_USE;
 
 /* Begin to ingest an open file whose bytes come from ingestion_write(). */
 enum err ingestion_begin_import(struct ingestion *j, uint64_t file, uint64_t size) MUST_USE;

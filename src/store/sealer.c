@@ -9,11 +9,13 @@
  *
  * I1  a job with new blocks is reported after the flush that covers them
  * I2  the blocks of an import are flushed before another file uses them
+ * I3  a committed draft is ingested after the last report of its follower, whose blocks it reuses
  */
 #include "store/sealer.h"
 #include "base/batching.h"
 #include "os/clock.h"
 #include "os/eventcount.h"
+#include "store/early_thread.h"
 #include "store/imports.h"
 #include "store/pool.h"
 #include <stdatomic.h>
@@ -36,6 +38,7 @@ struct sealer {
 	struct ingestion_config c;
 	struct ingestion_context *context;
 	struct imports *imports;
+	struct early_thread *early;
 	struct pool *pool;
 	atomic_uint jobs; /* submitted, and not yet told */
 	atomic_uint held_count; /* those among them that are in held */
@@ -158,6 +161,7 @@ static void job_run(struct round *r, uint64_t work)
 		r->s->jobs--;
 		return;
 	}
+	early_thread_cancel(r->s->early, work); /* I3 */
 	ingestion_run(j->ingestion, work);
 	if (j->is_postponed) {
 		r->works[r->count++] = work;
@@ -204,7 +208,12 @@ enum err sealer_flush_imports(struct sealer *s)
 
 enum err sealer_ingest_early(struct sealer *s, const struct early_job *early)
 {
-	return ingestion_run_early(s->context, early);
+	return ingestion_run_early(s->context, early, (struct ingestion_hooks){0});
+}
+
+struct early_thread *sealer_early_thread(struct sealer *s)
+{
+	return s->early;
 }
 
 /* ---- rounds ---- */
@@ -419,12 +428,14 @@ enum err sealer_new(const struct ingestion_config *c, struct sealer **ret)
 	s->c = *c;
 	s->context = ingestion_context_new(c);
 	s->imports = imports_new(s->context, c->files);
+	s->early = early_thread_new(s->context);
 	s->done_last = &s->done;
 	(void)pthread_mutex_init(&s->mutex, NULL);
 	clock_cond_init(&s->closed);
 	eventcount_init(&s->ended);
-	const enum err e = s->context && s->imports ? pool_new("ingest", SEALER_THREADS, &s->pool)
-						    : fail(ERR_NOMEM);
+	const enum err e = s->context && s->imports && s->early
+				   ? pool_new("ingest", SEALER_THREADS, &s->pool)
+				   : fail(ERR_NOMEM);
 
 	if (e) {
 		sealer_free(s);
@@ -440,6 +451,7 @@ void sealer_stop(struct sealer *s)
 		return;
 	if (s->context)
 		ingestion_context_stop(s->context);
+	early_thread_stop(s->early);
 	sealer_hurry(s);
 	pool_stop(s->pool);
 }
@@ -450,6 +462,7 @@ void sealer_free(struct sealer *s)
 		return;
 	sealer_stop(s);
 	pool_free(s->pool);
+	early_thread_free(s->early);
 	imports_free(s->imports);
 	while (s->held) { /* never told: the journal has the writes, the next start seals again */
 		struct seal_job *j = s->held;

@@ -47,5 +47,7 @@ enum err sealer_flush_imports(struct sealer *s) MUST_USE;
 /* Call ingestion_run_early().  After ERR_OK, the draft needs none of the bytes that it had in the
  * data log. */
 enum err sealer_ingest_early(struct sealer *s, const struct early_job *early) MUST_USE;
+/* Return the thread for followers (store/early_thread.h).  It is stopped with the sealer. */
+struct early_thread *sealer_early_thread(struct sealer *s);
 
 #endif

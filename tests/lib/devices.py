@@ -101,6 +101,16 @@ def thread_states(pid):
             for thread in os.listdir(f"/proc/{pid}/task")}
 
 
+def thread_names(pid):
+    names = []
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        try:
+            names.append(read(f"/proc/{pid}/task/{thread}/comm").decode().strip())
+        except (FileNotFoundError, ProcessLookupError):
+            pass  # It has ended.
+    return names
+
+
 def freeze(pid):
     """Stop a process, and return when it no longer runs.
 

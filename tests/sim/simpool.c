@@ -417,7 +417,11 @@ void simpool_ingest_early(struct simnode *n, uint64_t file)
 
 	if (!n->w->p->ingests || !n->node || n->dying)
 		return;
-	if (!node_query_early_begin(n->node, file, (struct early_folder){0}, &early))
+	/* The replica has other rules for the report of a follower. */
+	typeof(node_query_early_begin) *begin =
+		n->no % 2 ? node_query_early_follow : node_query_early_begin;
+
+	if (!begin(n->node, file, (struct early_folder){0}, &early))
 		return;
 	struct job *j = job_new(n, early.no);
 

@@ -36,7 +36,7 @@ static enum commit_wait decide_delay(const struct commit_facts *f)
 		return COMMIT_READY;
 	if (f->is_scattered)
 		return f->now_usec < writer_due(f) ? COMMIT_WRITER : COMMIT_READY;
-	if (f->is_ingested_early) /* Its writer waits for that, and is not idle. */
+	if (f->is_ingested_early) /* Its writer may be waiting for that, and is not idle. */
 		return COMMIT_EARLY_INGESTION;
 	if (f->now_usec < writer_due(f))
 		return COMMIT_WRITER;

@@ -146,6 +146,7 @@ struct content {
 	uint64_t next_file, next_work, works;
 	struct {
 		uint64_t abandoned; /* early_abandoned() */
+		uint64_t follower; /* the number of the last one that early_follow() has begun */
 		bool may_have_drafts; /* false saves early_has_drafts() its search */
 	} early;
 	uint64_t start_t; /* the clock at content_start() */

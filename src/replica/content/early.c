@@ -3,8 +3,10 @@
  * early.c - ingest a large draft while a program is still appending to it: see early.h
  *
  * I1  an early ingestion changes no byte, size or time that a file shows
- * I2  a manifest is accepted only if the draft has not changed since early_begin()
+ * I2  a manifest is accepted only if the draft has had nothing but appends since early_begin(), and
+ *     has the manifest's size
  * I3  collection and eviction wait for a running early ingestion, as they do for an import
+ * I4  the blocks of a follower are recorded even if its file is gone, so that they are collected
  */
 #include "replica/content/early.h"
 #include "replica/content/content_impl.h"
@@ -77,6 +79,12 @@ static bool fills_file(const struct file *f)
 	return !f->version.inc || f->active->early.has_origin || f->saving.is_open;
 }
 
+/* Return the number of a file's running follower, or 0. */
+static uint64_t follower_of(const struct content *c, const struct file *f)
+{
+	return f && f->import.until_usec && f->import.no == c->early.follower ? f->import.no : 0;
+}
+
 static struct early_draft describe_draft(struct content *c, const struct file *f)
 {
 	if (!f || !f->active)
@@ -90,7 +98,7 @@ static struct early_draft describe_draft(struct content *c, const struct file *f
 		.is_in_conflict = f->stale || f->robbed || f->old_place || c->ended,
 		.is_unnamed = content_is_unnamed(c, f->inode),
 		.was_given_up = w->early.has_failed,
-		.is_being_ingested = f->import.until_usec != 0,
+		.is_being_ingested = f->import.until_usec != 0 && !follower_of(c, f),
 		.replaces_contents = !fills_file(f),
 		.is_out_of_order = !only_appends(c, w),
 		.shares_log = f->sealing || content_bytes(c) != w->sum.written,
@@ -101,20 +109,30 @@ static struct early_draft describe_draft(struct content *c, const struct file *f
 
 struct early_offer early_offer(struct content *c, uint64_t file, const struct early_folder *folder)
 {
-	const struct early_draft draft = describe_draft(c, content_file(c, file));
+	const struct file *f = content_file(c, file);
+	const struct early_draft draft = describe_draft(c, f);
 
-	return (struct early_offer){early_judge(folder, &draft), draft.size, draft.logged};
+	return (struct early_offer){
+		.verdict = early_judge(folder, &draft),
+		.size = draft.size,
+		.logged = draft.logged,
+		.has_stored_window = f && f->active && f->active->early.has_origin,
+		.follower = follower_of(c, f),
+	};
 }
 
 bool early_begin(struct content *c, uint64_t file, const struct early_folder *folder, uint64_t now,
 		 struct early_job *ret)
 {
-	if (early_offer(c, file, folder).verdict != EARLY_POSSIBLE)
+	const struct early_offer offer = early_offer(c, file, folder);
+
+	if (offer.verdict != EARLY_POSSIBLE || offer.follower)
 		return false;
 	struct file *f = content_file(c, file);
 	struct work *w = f->active;
 
-	*ret = (struct early_job){.size = w->size, .is_first = w->base_limit <= INLINE_BYTES_MAX};
+	*ret = (struct early_job){
+		.draft = w->no, .size = w->size, .is_first = w->base_limit <= INLINE_BYTES_MAX};
 	if (!ret->is_first && manifest_decode(wr_view(&f->manifest), &ret->base))
 		return false;
 	ret->no = w->early.no = content_work_number(c, f->inode);
@@ -126,6 +144,15 @@ bool early_begin(struct content *c, uint64_t file, const struct early_folder *fo
 	f->import = (struct import){ret->no, now, now + IMPORT_USEC, .is_early = true}; /* I3 */
 	f->opened = c->opened;
 	content_note_due(c, f->import.until_usec);
+	return true;
+}
+
+bool early_follow(struct content *c, uint64_t file, const struct early_folder *folder, uint64_t now,
+		  struct early_job *ret)
+{
+	if (!early_begin(c, file, folder, now, ret))
+		return false;
+	c->early.follower = ret->no;
 	return true;
 }
 
@@ -152,25 +179,51 @@ static enum err replace_base(struct content *c, struct step *s, struct file *f,
 	return e ? e : content_set_base(c, s, f, manifest, size);
 }
 
-enum err early_sealed(struct content *c, struct step *s, const struct event *ev)
+/* Act on the last report of an early ingestion. */
+static enum err take_result(struct content *c, struct step *s, struct file *f, uint64_t no,
+			    struct bytes manifest)
 {
-	struct file *f = content_file_of_import(c, ev->sealed.work);
+	const bool is_valid = content_early_draft(f, no) != nullptr;
 
-	if (!f || !f->import.is_early)
-		return ERR_NOENT;
-	const bool is_valid = content_early_draft(f, ev->sealed.work) != NULL;
-	const enum err e = content_journal_pieces(c, s, ev);
-
-	if (e || (is_valid && ev->sealed.goes_on))
-		return e;
 	f->import.until_usec = 0;
 	if (!is_valid) /* I2 */
 		return ERR_STALE;
+	if (manifest.len && manifest_size(manifest) != f->active->size) /* I2 */
+		return ERR_STALE;
+	if (!manifest.len && no == c->early.follower) /* The window's end tries again. */
+		return ERR_STALE;
 	assert(!f->sealing && !f->active->cut);
 	f->active->last_usec = s->now;
-	content_note_due(c, s->now + CONTENT_QUIET_USEC);
-	f->active->early.has_failed = !ev->sealed.manifest.len;
-	return ev->sealed.manifest.len ? replace_base(c, s, f, ev->sealed.manifest) : ERR_OK;
+	f->active->early.has_failed = !manifest.len;
+	return manifest.len ? replace_base(c, s, f, manifest) : ERR_OK;
+}
+
+/* I4 */
+static enum err abandon_blocks(struct content *c, struct step *s, const struct event *ev)
+{
+	const enum err e = content_journal_pieces(c, s, ev);
+
+	c->early.abandoned++;
+	return e ? e : ERR_STALE;
+}
+
+enum err early_sealed(struct content *c, struct step *s, const struct event *ev)
+{
+	const uint64_t no = ev->sealed.work;
+	struct file *f = content_file_of_import(c, no);
+
+	if (!f && no && no == c->early.follower)
+		return abandon_blocks(c, s, ev);
+	if (!f || !f->import.is_early)
+		return ERR_NOENT;
+	enum err e = content_journal_pieces(c, s, ev);
+
+	if (e || (content_early_draft(f, no) && ev->sealed.goes_on))
+		return e;
+	e = take_result(c, s, f, no, ev->sealed.manifest);
+	/* A commit may have become due meanwhile.  The next follower would delay it again. */
+	content_note_due(c, content_commit_due(c, f, s->now));
+	return e;
 }
 
 bool early_may_leave(struct content *c, uint64_t work)

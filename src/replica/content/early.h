@@ -10,6 +10,10 @@
  * new blocks, and reports with EV_SEALED.  If the draft has changed meanwhile, the blocks are kept
  * for its commit and the manifest is refused.  The journal gets the same entries as for a
  * truncation that is followed by a copy, so a replay needs no rule of its own.
+ *
+ * A follower is an early ingestion that starts at the beginning of a window, and reads the bytes
+ * while they are appended (store/early_thread.h).  It may give up at any time, at no cost to the
+ * draft.
  */
 #ifndef PEERFS_EARLY_H
 #define PEERFS_EARLY_H
@@ -71,24 +75,32 @@ enum early_verdict early_judge(const struct early_folder *folder, const struct e
 struct early_offer {
 	enum early_verdict verdict;
 	uint64_t size, logged; /* as in struct early_draft */
+	bool has_stored_window; /* an earlier part of this draft has been ingested */
+	uint64_t follower; /* the number of the file's running follower, or 0 */
 };
 
-/* Call early_judge() for the draft of an open file. */
+/* Call early_judge() for the draft of an open file.  A follower does not change the verdict. */
 struct early_offer early_offer(struct content *c, uint64_t file, const struct early_folder *folder);
 
 struct early_job {
 	uint64_t no; /* stands for the draft in content_work_map() and EV_SEALED */
+	uint64_t draft; /* the number under which the draft will be ingested after its commit */
 	uint64_t size;
 	bool is_first; /* no earlier part of the file is in chunks */
 	struct manifest base; /* unless is_first; the draft only adds bytes after it */
 };
 
-/* Begin an early ingestion.  Return false unless early_offer() says that it is possible. */
+/* Begin an early ingestion.  Return false unless early_offer() says that it is possible, and that
+ * the file has no follower. */
 bool early_begin(struct content *c, uint64_t file, const struct early_folder *folder, uint64_t now,
 		 struct early_job *ret);
+/* Do the same for a follower.  The folder's previous follower must have made its last report. */
+bool early_follow(struct content *c, uint64_t file, const struct early_folder *folder, uint64_t now,
+		  struct early_job *ret);
 
 /* Handle EV_SEALED.  Returns ERR_NOENT if it is not of an early ingestion, and ERR_STALE if that
- * was cancelled.  An empty manifest gives it up, and the draft then gets no further one. */
+ * was cancelled.  An empty manifest gives it up.  The draft then gets no further one, unless it
+ * was a follower that gave up. */
 enum err early_sealed(struct content *c, struct step *s, const struct event *ev) MUST_USE;
 
 /* Return true if keepers may get the chunks that the running early ingestion with this number

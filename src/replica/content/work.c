@@ -178,7 +178,8 @@ enum err work_put(struct kv *kv, struct extents *x, struct work *w, struct exten
 	enum err err = extents_put(x, w->no, e);
 
 	follow_sum(w, x, before);
-	w->early.no = 0;
+	if (e.off != w->size || e.addr == EXTENTS_ZERO) /* It does not append written bytes. */
+		w->early.no = 0;
 	w->seeks += e.off != w->write_end && e.off < w->base_limit;
 	w->write_end = e.off + e.len;
 	w->size = MAX(w->size, e.off + e.len);

@@ -22,7 +22,7 @@
 #define WORK_BASES_MAX 64
 
 struct work_early { /* early.h; it is in no row */
-	uint64_t no; /* of the last early ingestion; any change of the draft sets it to 0 */
+	uint64_t no; /* of the last early ingestion; any change except an append sets it to 0 */
 	bool has_blocks, has_failed;
 	bool may_leave; /* keepers may get its chunks before its commit: early_may_leave() */
 	bool has_origin; /* the base is the draft's own bytes, and has replaced the next two */

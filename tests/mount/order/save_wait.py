@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import eventually, helper, read, write
+from devices import eventually, helper, read, thread_names, write
 from shims import imitate, slow_save
 from terminal import Terminal
 
@@ -26,16 +26,6 @@ def device(make):
 
 def sizes(a, name):
     return [version["size"] for version in a.json("versions", a.path(name))["versions"]]
-
-
-def thread_names(pid):
-    names = []
-    for thread in os.listdir(f"/proc/{pid}/task"):
-        try:
-            names.append(read(f"/proc/{pid}/task/{thread}/comm").decode().strip())
-        except (FileNotFoundError, ProcessLookupError):
-            pass  # It has ended.
-    return names
 
 
 def other_saves_delay_nothing(make):

@@ -20,7 +20,7 @@ import disks
 import keeping
 from buckets import Keeper, start_server
 from daemons import await_versions, restart, sync
-from devices import FULL, PATIENCE, eventually, helper, pair, read, tree, write
+from devices import FULL, PATIENCE, eventually, helper, pair, read, thread_names, tree, write
 from harness import Image
 from shims import imitate
 from storage import store_of
@@ -132,6 +132,7 @@ def the_log_stays_short(make):
             longest = max(longest, stored(store_of(a), "data"))
             step()
     assert longest < WINDOW
+    assert ("early" in thread_names(a.pid())) == (len(os.sched_getaffinity(0)) > 1)
     copy.close()
     await_versions(a)
     assert stored(store_of(a), "packs") < 1.05 * len(copy.data)

@@ -36,7 +36,7 @@ tests_unit_folder_test_drain_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_drain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pool_submit,--wrap=link_send
 tests_unit_folder_test_early_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_early_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP) \
-	-Wl,--wrap=cores_usable,--wrap=cores_run,--wrap=pool_seal
+	-Wl,--wrap=cores_usable,--wrap=cores_run,--wrap=pool_seal,--wrap=ingestion_run_early
 tests_unit_folder_test_floor_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_floor_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)

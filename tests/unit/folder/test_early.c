@@ -14,8 +14,10 @@
 #include "os/clock.h"
 #include "replica/parts/query/node_query.h"
 #include "store/cores.h"
+#include "store/early_thread.h"
 #include "store/journal.h"
 #include "store/pool.h"
+#include <limits.h>
 #include <semaphore.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -33,7 +35,9 @@
 #define PATIENCE_MS 120000
 #define PART 9000 /* bytes of one write */
 #define LARGE_PART (3 * MIB) /* enough chunks for two threads */
+#define MEDIUM_PART (CHUNK_BYTES_MAX + PART) /* at least one chunk ends in it */
 #define STEPS_MAX 32
+#define FOR_EVER_MS UINT_MAX
 
 enum { FILM, LETTER, FILES };
 static const char *const names[FILES] = {"film", "letter"};
@@ -44,18 +48,31 @@ static uint8_t contents[FILES][STEPS_MAX * PART + LARGE_PART];
 static struct counts { /* shared with the child processes */
 	atomic_uint helped; /* blocks that a helper thread has encrypted */
 	atomic_uint batches, chunks; /* that were hashed or encrypted */
+	atomic_uint followed; /* blocks that a follower has encrypted */
+	atomic_uint accepted; /* manifests of followers */
+	_Atomic uint64_t encrypted; /* bytes */
 } *counts;
 static atomic_bool fails_in_helper;
-static _Thread_local bool is_ingesting, is_helper;
+static _Thread_local bool is_ingesting, is_helper, is_follower;
+static unsigned core_count = 3;
+
+static struct { /* the state of the last follower */
+	pthread_mutex_t mutex;
+	pthread_cond_t changed;
+	struct ingestion_hooks hooks;
+	uint64_t no, read; /* its number, and the size at which it has last waited */
+	bool has_ended;
+} watched = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
 typeof(cores_usable) __wrap_cores_usable;
 typeof(cores_run) __real_cores_run, __wrap_cores_run;
 typeof(pool_seal) __real_pool_seal, __wrap_pool_seal;
+typeof(ingestion_run_early) __real_ingestion_run_early, __wrap_ingestion_run_early;
 
 unsigned __wrap_cores_usable(void)
 {
-	return 3;
+	return core_count;
 }
 
 struct overseen {
@@ -94,9 +111,45 @@ enum err __wrap_pool_seal(struct wr *w, const struct seal_keys *k, const struct 
 			  enum seal_kind kind, struct bytes plain, const uint8_t nonce[SEAL_NONCE])
 {
 	counts->helped += is_helper;
+	counts->followed += is_follower;
+	counts->encrypted += plain.len;
 	if (is_helper && atomic_exchange(&fails_in_helper, false))
 		return ERR_NOMEM;
 	return __real_pool_seal(w, k, folder, kind, plain, nonce);
+}
+
+static void note_follower(uint64_t no, uint64_t read, bool has_ended)
+{
+	(void)pthread_mutex_lock(&watched.mutex);
+	watched.no = no;
+	watched.read = read;
+	watched.has_ended = has_ended;
+	(void)pthread_cond_broadcast(&watched.changed);
+	(void)pthread_mutex_unlock(&watched.mutex);
+}
+
+static enum err watch_follower(void *no, uint64_t *size, bool *ret_is_final)
+{
+	note_follower(*(uint64_t *)no, *size, false);
+	return watched.hooks.await_writer(watched.hooks.arg, size, ret_is_final);
+}
+
+enum err __wrap_ingestion_run_early(struct ingestion_context *context,
+				    const struct early_job *early, struct ingestion_hooks hooks)
+{
+	uint64_t no = early->no;
+
+	if (!hooks.await_writer)
+		return __real_ingestion_run_early(context, early, hooks);
+	is_follower = true;
+	watched.hooks = hooks;
+	const enum err e = __real_ingestion_run_early(
+		context, early,
+		(struct ingestion_hooks){.arg = &no, .await_writer = watch_follower});
+
+	counts->accepted += !e;
+	note_follower(no, 0, true);
+	return e;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -160,6 +213,31 @@ static uint64_t logged_bytes(struct host *h)
 	return space.data_bytes;
 }
 
+static struct early_offer offer_of(struct host *h, uint64_t file)
+{
+	host_lock(h);
+	const struct early_offer offer =
+		node_query_early_offer(host_node(h), file, (struct early_folder){0});
+
+	host_unlock(h);
+	return offer;
+}
+
+/* Start or extend a follower, and wait until it has read the whole draft or has ended. */
+static void follow_to_end(struct host *h, uint64_t file)
+{
+	if (!offer_of(h, file).follower) /* Each start of the store repeats the numbers. */
+		note_follower(0, 0, false);
+	hostearly_follow(h, file, FOR_EVER_MS);
+	const struct early_offer offer = offer_of(h, file);
+
+	(void)pthread_mutex_lock(&watched.mutex);
+	while (offer.follower &&
+	       (watched.no != offer.follower || (!watched.has_ended && watched.read < offer.size)))
+		(void)pthread_cond_wait(&watched.changed, &watched.mutex);
+	(void)pthread_mutex_unlock(&watched.mutex);
+}
+
 /* ---- workloads ---- */
 
 static struct run { /* shared with the child processes */
@@ -174,16 +252,18 @@ static struct run { /* shared with the child processes */
 /*
  * w: append to the film.  e: ingest it early.  l: append to the letter.  c: close the letter, and
  * wait for the versions of both.  f: fsync.  s: end the segment.  t: trim the data log.
- * W: append a large part to the film, at most once.
+ * M, W: append a medium or large part to the film.  F: let a follower read all of the film.
+ * B: let it do so beside the next steps.
  */
 static enum err play_step(struct host *h, char what, uint64_t files[FILES], struct progress *p)
 {
 	const unsigned k = what == 'l' ? LETTER : FILM;
-	const uint32_t len = what == 'W' ? LARGE_PART : PART;
+	const uint32_t len = what == 'W' ? LARGE_PART : what == 'M' ? MEDIUM_PART : PART;
 	enum err e = ERR_OK;
 
 	switch (what) {
 	case 'W':
+	case 'M':
 	case 'w':
 	case 'l':
 		if (!files[k] && (e = create(h, names[k], &files[k])))
@@ -194,6 +274,12 @@ static enum err play_step(struct host *h, char what, uint64_t files[FILES], stru
 		return e;
 	case 'e':
 		hostearly_ingest(h, files[FILM]);
+		return ERR_OK;
+	case 'F':
+		follow_to_end(h, files[FILM]);
+		return ERR_OK;
+	case 'B':
+		hostearly_follow(h, files[FILM], FOR_EVER_MS);
 		return ERR_OK;
 	case 'c':
 		e = host_release(h, files[LETTER], true);
@@ -361,13 +447,13 @@ static void run_apart(enum witness_failure what, uint64_t n, const char *workloa
 	assert_int_equal(status, 0);
 }
 
-static void fail_each(enum witness_failure what, uint64_t stride)
+static void fail_each(enum witness_failure what, const char *workload, uint64_t stride)
 {
 	unsigned tried = 0;
 
 	for (uint64_t n = 1; tried == 0 || run->has_failed; n += stride, tried++) {
 		witness_again();
-		run_apart(what, n, "wewfwewef");
+		run_apart(what, n, workload);
 		run_apart(FAIL_NOTHING, 0, NULL);
 	}
 	assert_true(tried > 5);
@@ -376,12 +462,15 @@ static void fail_each(enum witness_failure what, uint64_t stride)
 static void test_every_failure(void **state)
 {
 	const bool is_full = getenv("PEERFS_FULL");
+	const char *workload = "wewfwewFwef"; /* Its last window has a follower. */
 
 	(void)state;
-	fail_each(FAIL_WRITE, 1);
-	fail_each(FAIL_SYNC, 1);
-	fail_each(FAIL_ROOM, is_full ? 300 : 7000);
-	fail_each(FAIL_MEMORY, is_full ? 1 : 11);
+	counts->accepted = 0;
+	fail_each(FAIL_WRITE, workload, 1);
+	fail_each(FAIL_SYNC, workload, 1);
+	fail_each(FAIL_ROOM, workload, is_full ? 300 : 7000);
+	fail_each(FAIL_MEMORY, workload, is_full ? 1 : 11);
+	assert_true(counts->accepted > 0);
 }
 
 static struct host *open_afresh(void)
@@ -519,6 +608,226 @@ static void test_a_resumed_ingestion_has_full_batches(void **state)
 	close_and_restore(h);
 }
 
+/* ---- a follower ---- */
+
+/* The fsync comes while the follower has stored chunks that it has not flushed. */
+static void test_every_crash_with_a_follower(void **)
+{
+	counts->followed = counts->accepted = 0;
+	assert_true(explore("weMFfwef", false, false) > 20);
+	assert_true(counts->followed >= 2);
+	assert_int_equal(counts->accepted, 1);
+}
+
+static void test_every_failed_writeback_with_a_follower(void **)
+{
+	close_and_restore(open_afresh());
+	counts->followed = counts->accepted = 0;
+	lose_writes(FAIL_TO_ZEROS, "weMFwef", 1);
+	assert_true(counts->followed > 0);
+	assert_true(counts->accepted > 0);
+}
+
+/* It has read zeros instead of the bytes that were written. */
+static void test_a_follower_makes_no_manifest_after_a_failed_writeback(void **)
+{
+	struct host *h;
+	uint64_t film;
+
+	witness_again();
+	OK(crashfix_open(&h));
+	OK(create(h, "film", &film));
+	OK(put(h, film, 0, (struct bytes){contents[FILM], PART}));
+	follow_to_end(h, film);
+	witness_fail(FAIL_TO_ZEROS, 1);
+	OK(put(h, film, PART, (struct bytes){contents[FILM] + PART, PART}));
+	const struct early_offer offer = offer_of(h, film);
+
+	assert_true(witness_failed() && offer.follower);
+	assert_false(
+		early_thread_finish(sealer_early_thread(h->sealer), offer.follower, offer.size));
+	assert_int_equal(host_fsync(h), ERR_IO);
+	witness_fail(FAIL_NOTHING, 0);
+	host_close(h);
+}
+
+/* Nothing holds the threads back, so that TSan sees them run side by side. */
+static void test_a_follower_runs_beside_its_writer_and_its_helpers(void **)
+{
+	struct host *h = open_afresh();
+
+	counts->helped = counts->accepted = 0;
+	play(h, "weWBwBwBfwBwewBwBwe");
+	assert_int_equal(counts->accepted, 2);
+	assert_true(counts->helped > 0);
+	assert_int_equal(logged_bytes(h), 0);
+	assert_int_equal(sound_size(h, "film", BYTES_OF(contents[FILM])),
+			 run->after[run->done].accepted[FILM]);
+	close_and_restore(h);
+}
+
+constexpr size_t FOLLOWED_SIZE = PART + 2 * MIB;
+static const struct bytes followed = {contents[FILM], FOLLOWED_SIZE};
+
+/* Return a file whose second window is in the data log. */
+static uint64_t begin_second_window(struct host *h)
+{
+	uint64_t film;
+
+	OK(create(h, "film", &film));
+	OK(put(h, film, 0, (struct bytes){followed.at, PART}));
+	hostearly_ingest(h, film);
+	OK(put(h, film, PART, (struct bytes){followed.at + PART, followed.len - PART}));
+	counts->accepted = 0;
+	counts->encrypted = 0;
+	return film;
+}
+
+/* The film must have these bytes, and the chunks of its follower must have been reused. */
+static void check_and_close(struct host *h, struct bytes expected)
+{
+	assert_true(host_settle(h, PATIENCE_MS));
+	assert_int_equal(sound_size(h, "film", expected), expected.len);
+	assert_in_range(counts->encrypted, FOLLOWED_SIZE - CHUNK_BYTES_MAX,
+			FOLLOWED_SIZE + 3 * CHUNK_BYTES_MAX);
+	close_and_restore(h);
+}
+
+static void test_a_commit_reuses_the_blocks_of_its_follower(void **)
+{
+	struct host *h = open_afresh();
+	const uint64_t film = begin_second_window(h);
+
+	follow_to_end(h, film);
+	OK(host_release(h, film, true));
+	check_and_close(h, followed);
+}
+
+static void test_a_follower_of_a_changed_draft_makes_no_manifest(void **)
+{
+	enum change { OVERWRITE, PUNCH, TRUNCATE_AND_APPEND, CHANGES };
+	static uint8_t expected[FOLLOWED_SIZE];
+	const uint64_t off = FOLLOWED_SIZE - PART;
+
+	for (enum change change = 0; change < CHANGES; change++) {
+		struct host *h = open_afresh();
+		const uint64_t film = begin_second_window(h);
+
+		memcpy(expected, followed.at, off);
+		memset(expected + off, change == PUNCH ? 0 : 'x', PART);
+		follow_to_end(h, film);
+		if (change == TRUNCATE_AND_APPEND)
+			OK(host_step(h, &(struct event){.kind = EV_TRUNCATE,
+							.truncate = {.file = film, .size = off}}));
+		if (change == PUNCH)
+			OK(host_step(h, &(struct event){.kind = EV_ZERO,
+							.zero = {film, off, PART, true}}));
+		else
+			OK(put(h, film, off, (struct bytes){expected + off, PART}));
+		hostearly_ingest(h, film);
+		assert_int_equal(counts->accepted, 0);
+		assert_true(change == PUNCH || logged_bytes(h) == 0); /* The writer has done it. */
+		check_and_close(h, BYTES_OF(expected));
+	}
+}
+
+/* A second program appends while the first ends the window. */
+static void test_a_manifest_that_lacks_the_last_append_is_refused(void **)
+{
+	struct host *h = open_afresh();
+	const uint64_t film = begin_second_window(h);
+
+	follow_to_end(h, film);
+	const struct early_offer offer = offer_of(h, film);
+
+	OK(put(h, film, followed.len, (struct bytes){followed.at + followed.len, PART}));
+	assert_false(
+		early_thread_finish(sealer_early_thread(h->sealer), offer.follower, offer.size));
+	check_and_close(h, (struct bytes){followed.at, followed.len + PART});
+}
+
+static void test_the_writer_ends_a_window_whose_follower_has_given_up(void **)
+{
+	struct host *h = open_afresh();
+	const uint64_t film = begin_second_window(h);
+
+	note_follower(0, 0, false);
+	hostearly_follow(h, film, 1);
+	(void)pthread_mutex_lock(&watched.mutex);
+	while (!watched.has_ended)
+		(void)pthread_cond_wait(&watched.changed, &watched.mutex);
+	(void)pthread_mutex_unlock(&watched.mutex);
+	assert_int_equal(offer_of(h, film).verdict, EARLY_POSSIBLE);
+	assert_int_equal(offer_of(h, film).logged, followed.len - PART);
+	hostearly_ingest(h, film);
+	assert_int_equal(logged_bytes(h), 0);
+	check_and_close(h, followed);
+}
+
+/* Blocks that the index lacks would never be collected.  Their reuse shows that it has them. */
+static void test_the_blocks_of_a_removed_file_are_recorded(void **)
+{
+	struct host *h = open_afresh();
+	uint64_t film = begin_second_window(h);
+
+	follow_to_end(h, film);
+	OK(host_step(h,
+		     &(struct event){.kind = EV_UNLINK, .name = {INODE_ROOT, bytes_text("film")}}));
+	OK(host_release(h, film, true));
+	early_thread_cancel(sealer_early_thread(h->sealer), EARLY_THREAD_ANY_DRAFT);
+	OK(create(h, "film", &film));
+	OK(put(h, film, 0, followed));
+	check_and_close(h, followed);
+}
+
+/* A hand-over leaves the file open, and commits nothing. */
+static void test_a_hand_over_ends_the_follower(void **)
+{
+	struct host *h = open_afresh();
+	const uint64_t film = begin_second_window(h);
+	auto_wr files = {0};
+
+	follow_to_end(h, film);
+	host_hand_over(h, &files);
+	OK(crashfix_open_with((struct host_config){.files = wr_view(&files)}, &h));
+	assert_int_equal(offer_of(h, film).verdict, EARLY_POSSIBLE);
+	follow_to_end(h, film);
+	hostearly_ingest(h, film);
+	assert_int_equal(counts->accepted, 1);
+	check_and_close(h, followed);
+}
+
+/* Parallel copies share the data log, so a follower must not hide that from their writers. */
+static void test_a_follower_does_not_change_the_verdict(void **)
+{
+	struct host *h = open_afresh();
+	const uint64_t film = begin_second_window(h);
+	uint64_t letter;
+
+	follow_to_end(h, film);
+	assert_int_equal(offer_of(h, film).verdict, EARLY_POSSIBLE);
+	OK(create(h, "letter", &letter));
+	OK(put(h, letter, 0, (struct bytes){contents[LETTER], PART}));
+	assert_int_equal(offer_of(h, film).verdict, EARLY_LOG_IS_SHARED);
+	check_and_close(h, followed);
+}
+
+static void test_a_single_core_gets_no_follower(void **)
+{
+	const unsigned usual = core_count;
+
+	core_count = 1;
+	struct host *h = open_afresh();
+	const uint64_t film = begin_second_window(h);
+
+	core_count = usual;
+	hostearly_follow(h, film, FOR_EVER_MS);
+	assert_int_equal(offer_of(h, film).follower, 0);
+	hostearly_ingest(h, film);
+	assert_int_equal(logged_bytes(h), 0);
+	check_and_close(h, followed);
+}
+
 static bool is_never_used(void *arg, uint64_t segment)
 {
 	(void)arg, (void)segment;
@@ -609,7 +918,12 @@ static void store_version(struct host *h, const char *name, struct bytes data, b
 
 	OK(create(h, name, &file));
 	for (size_t off = 0; off < data.len; off += window) {
-		OK(put(h, file, off, (struct bytes){data.at + off, MIN(window, data.len - off)}));
+		const size_t len = MIN(window, data.len - off), half = len / 2;
+
+		OK(put(h, file, off, (struct bytes){data.at + off, half}));
+		if (is_early && off / window % 2) /* Every second window has a follower. */
+			follow_to_end(h, file);
+		OK(put(h, file, off + half, (struct bytes){data.at + off + half, len - half}));
 		if (!is_early)
 			continue;
 		hostearly_ingest(h, file);
@@ -633,7 +947,9 @@ static void test_manifest_is_that_of_one_ingestion(void **state)
 
 	(void)state;
 	make_short_chunks(h, &data);
+	counts->accepted = 0;
 	store_version(h, "early", wr_view(&data), true, &early);
+	assert_true(counts->accepted > 30);
 	store_version(h, "late", wr_view(&data), false, &late);
 	assert_true(manifest_equal(wr_view(&early), wr_view(&late)));
 	OK(manifest_decode(wr_view(&early), &root));
@@ -648,12 +964,7 @@ static void test_manifest_is_that_of_one_ingestion(void **state)
 
 static enum early_verdict verdict(struct host *h, uint64_t file)
 {
-	host_lock(h);
-	const struct early_offer offer =
-		node_query_early_offer(host_node(h), file, (struct early_folder){0});
-
-	host_unlock(h);
-	return offer.verdict;
+	return offer_of(h, file).verdict;
 }
 
 static void test_which_drafts_are_suitable(void **state)
@@ -740,8 +1051,9 @@ static void test_decisions(void **state)
 
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
-		const struct early_offer offer = {rows[k].verdict, rows[k].size * MIB,
-						  rows[k].logged * MIB};
+		const struct early_offer offer = {.verdict = rows[k].verdict,
+						  .size = rows[k].size * MIB,
+						  .logged = rows[k].logged * MIB};
 		const uint64_t disk_free = rows[k].free * MIB;
 
 		assert_int_equal(hostearly_decide(offer, disk_free, HOSTEARLY_NO_SAVE),
@@ -750,6 +1062,35 @@ static void test_decisions(void **state)
 				 rows[k].beside_saves);
 		assert_int_equal(hostearly_decide(offer, disk_free, HOSTEARLY_REPEATED_SAVES),
 				 rows[k].beside_saves);
+	}
+}
+
+static void test_when_a_follower_runs(void **)
+{
+	static const struct {
+		enum early_verdict verdict;
+		uint64_t logged; /* MiB */
+		bool has_stored_window, is_followed;
+		enum hostearly_action action;
+	} rows[] = {
+		{EARLY_POSSIBLE, 1, true, false, HOSTEARLY_FOLLOW},
+		{EARLY_POSSIBLE, 1, false, false, HOSTEARLY_DELAY_WRITEBACK},
+		{EARLY_POSSIBLE, 2, true, false, HOSTEARLY_DELAY_WRITEBACK},
+		{EARLY_POSSIBLE, 15, true, true, HOSTEARLY_FOLLOW},
+		{EARLY_POSSIBLE, 16, true, true, HOSTEARLY_INGEST},
+		{EARLY_LOG_IS_SHARED, 1, true, false, HOSTEARLY_NOTHING},
+		{EARLY_LOG_IS_SHARED, 5, true, true, HOSTEARLY_NOTHING},
+		{EARLY_UNNAMED, 5, true, true, HOSTEARLY_NOTHING},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct early_offer offer = {rows[k].verdict, 99 * MIB, rows[k].logged * MIB,
+						  rows[k].has_stored_window, rows[k].is_followed};
+
+		assert_int_equal(hostearly_decide(offer, 1000 * MIB, HOSTEARLY_NO_SAVE),
+				 rows[k].action);
+		assert_int_equal(hostearly_decide(offer, 1000 * MIB, HOSTEARLY_ONE_SAVE),
+				 HOSTEARLY_NOTHING);
 	}
 }
 
@@ -765,7 +1106,8 @@ static void test_repeated_saves_leave_a_copy_in_the_log_of_a_large_disk(void **s
 		{HOSTEARLY_ONE_SAVE, 12 << 10, HOSTEARLY_INGEST},
 		{HOSTEARLY_NO_SAVE, 12 << 10, HOSTEARLY_INGEST},
 	};
-	const struct early_offer offer = {EARLY_POSSIBLE, 99 * MIB, 48 * MIB};
+	const struct early_offer offer = {
+		.verdict = EARLY_POSSIBLE, .size = 99 * MIB, .logged = 48 * MIB};
 
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
@@ -790,8 +1132,9 @@ static void test_the_smallest_and_largest_disks(void **state)
 						    .disk_free = rows[k].free * MIB};
 		const struct early_draft draft = {
 			.has_writer = true, .size = 99 * MIB, .logged = rows[k].logged * MIB};
-		const struct early_offer offer = {early_judge(&folder, &draft), draft.size,
-						  draft.logged};
+		const struct early_offer offer = {.verdict = early_judge(&folder, &draft),
+						  .size = draft.size,
+						  .logged = draft.logged};
 
 		assert_int_equal(hostearly_decide(offer, folder.disk_free, HOSTEARLY_NO_SAVE),
 				 rows[k].action);
@@ -899,6 +1242,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_reason),
 		cmocka_unit_test(test_decisions),
+		cmocka_unit_test(test_when_a_follower_runs),
 		cmocka_unit_test(test_repeated_saves_leave_a_copy_in_the_log_of_a_large_disk),
 		cmocka_unit_test(test_the_smallest_and_largest_disks),
 		cmocka_unit_test(test_only_a_small_draft_is_a_save),
@@ -916,6 +1260,18 @@ int main(void)
 		cmocka_unit_test(test_every_failed_writeback_with_helper_threads),
 		cmocka_unit_test(test_an_error_in_a_helper_thread_loses_nothing),
 		cmocka_unit_test(test_a_resumed_ingestion_has_full_batches),
+		cmocka_unit_test(test_every_crash_with_a_follower),
+		cmocka_unit_test(test_every_failed_writeback_with_a_follower),
+		cmocka_unit_test(test_a_follower_makes_no_manifest_after_a_failed_writeback),
+		cmocka_unit_test(test_a_follower_runs_beside_its_writer_and_its_helpers),
+		cmocka_unit_test(test_a_commit_reuses_the_blocks_of_its_follower),
+		cmocka_unit_test(test_a_follower_of_a_changed_draft_makes_no_manifest),
+		cmocka_unit_test(test_a_manifest_that_lacks_the_last_append_is_refused),
+		cmocka_unit_test(test_the_writer_ends_a_window_whose_follower_has_given_up),
+		cmocka_unit_test(test_the_blocks_of_a_removed_file_are_recorded),
+		cmocka_unit_test(test_a_hand_over_ends_the_follower),
+		cmocka_unit_test(test_a_follower_does_not_change_the_verdict),
+		cmocka_unit_test(test_a_single_core_gets_no_follower),
 		cmocka_unit_test(test_a_dropped_segment_reports_its_error),
 		cmocka_unit_test(test_a_replaced_journal_reports_its_error),
 	};

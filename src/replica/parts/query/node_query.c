@@ -189,6 +189,13 @@ bool node_query_early_begin(struct node *n, uint64_t file, struct early_folder f
 	return early_begin(n->content, file, &folder, n->now, ret);
 }
 
+bool node_query_early_follow(struct node *n, uint64_t file, struct early_folder folder,
+			     struct early_job *ret)
+{
+	folder.has_helper = has_helper(n->roster);
+	return early_follow(n->content, file, &folder, n->now, ret);
+}
+
 enum err node_query_last_entries(struct node *n, const struct manifest *root, uint8_t depth,
 				 struct entry *ret, uint32_t *ret_count)
 {

@@ -12,11 +12,13 @@
 
 /* Call content_ingest_import(). */
 uint64_t node_query_import(struct node *n, uint64_t file);
-/* Call early_offer() and early_begin().  These functions set folder.has_helper. */
+/* Call early_offer(), early_begin() and early_follow().  These functions set folder.has_helper. */
 struct early_offer node_query_early_offer(struct node *n, uint64_t file,
 					  struct early_folder folder);
 bool node_query_early_begin(struct node *n, uint64_t file, struct early_folder folder,
 			    struct early_job *ret);
+bool node_query_early_follow(struct node *n, uint64_t file, struct early_folder folder,
+			     struct early_job *ret);
 /* Call mapping_last_entries(). */
 enum err node_query_last_entries(struct node *n, const struct manifest *root, uint8_t depth,
 				 struct entry *ret, uint32_t *ret_count) MUST_USE;

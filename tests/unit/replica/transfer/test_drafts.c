@@ -6,6 +6,7 @@
 #include "replica/node_impl.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/node_vouch.h"
+#include "replica/parts/query/node_query.h"
 #include "replica/transfer/draft_offer.h"
 #include "replica/transfer/mapping.h"
 #include <setjmp.h>
@@ -175,6 +176,25 @@ static void each_chunk_crosses_once_and_causes_no_collection(void **)
 	assert_int_equal(count_on_nas(), 2 * WINDOW);
 	assert_int_equal(laptop->did[ACT_SEND_PIECE], nas->pieces_count);
 	assert_int_equal(count_rounds(), rounds);
+}
+
+/* The keeper collects the chunks if no version comes, and a fast writer always has a follower. */
+static void an_overdue_version_follows_the_end_of_a_follower(void **)
+{
+	const struct early_folder folder = {0};
+	struct early_job job;
+
+	(void)begin_film();
+	OK(pair_write(laptop, file, size, bytes_text("more")));
+	assert_true(node_query_early_follow(laptop->node, file, folder, &job));
+	pair_wait(&pair, CONTENT_BUSY_USEC);
+	assert_int_equal(node_query_early_offer(laptop->node, file, folder).size, size + 4);
+	assert_int_equal(
+		pair_step(laptop, &(struct event){.kind = EV_SEALED, .sealed.work = job.no}),
+		ERR_STALE);
+	pair_wait(&pair, 1000);
+	assert_int_equal(node_query_early_offer(laptop->node, file, folder).size, 0);
+	assert_int_equal(count_on_nas(), WINDOW + 1);
 }
 
 static void a_temporary_file_stays_here(void **)
@@ -354,6 +374,7 @@ int main(void)
 		cmocka_unit_test(the_reasons_to_send),
 		cmocka_unit_test(the_reasons_to_take),
 		TEST(each_chunk_crosses_once_and_causes_no_collection),
+		TEST(an_overdue_version_follows_the_end_of_a_follower),
 		TEST(a_temporary_file_stays_here),
 		TEST(a_restart_does_not_release_a_temporary_file),
 		TEST(a_file_that_waits_for_its_rules_stays_here),
