@@ -93,6 +93,16 @@ def expect_text(system, user, name, text):
                what=f'"{text}" in {name} of {user}')
 
 
+def check_server_program(system):
+    """The command finds peerfs-web, and that finds its libraries."""
+    request = ("exec 3<>/dev/tcp/127.0.0.1/27190; "
+               r"printf 'GET /metrics HTTP/1.0\r\nHost: 127.0.0.1:27190\r\n\r\n' >&3; "
+               "grep -x 'peerfs_up 1' <&3")
+    pid = system.run("alice", "peerfs metrics --listen 127.0.0.1:27190 &>/dev/null & echo $!")
+    eventually(lambda: system.succeeds("alice", request), what="the metrics")
+    system.run("alice", "kill " + pid)
+
+
 def share(system):
     """Make the two users devices of one folder, and pass a file in each direction."""
     assert system.run("alice", "peerfs version") == "peerfs " + VERSION
@@ -104,6 +114,7 @@ def share(system):
     expect_text(system, "bob", "first", "from alice")
     system.run("bob", "echo from bob >Documents/second")
     expect_text(system, "alice", "second", "from bob")
+    check_server_program(system)
 
 
 def main_job(system):
