@@ -96,6 +96,13 @@ json_t *exchange_client_state(const char *id)
 	return state;
 }
 
+json_t *exchange_client_terms(const char *id)
+{
+	auto_fd dir = open(share_directory(id), O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	return dir < 0 ? nullptr : exchange_place_load(dir, EXCHANGE_TERMS_FILE);
+}
+
 /* Send a request.  Returns the connection, or -1. */
 static int send_request(const char *id)
 {

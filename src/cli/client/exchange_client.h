@@ -24,4 +24,7 @@ void exchange_client_remove(const char *id);
 /* Return the state of a share, or NULL if this computer does not have it.  Prints nothing. */
 json_t *exchange_client_state(const char *id);
 
+/* Return the terms of a share, with the original's "folder_id", or NULL.  Prints nothing. */
+json_t *exchange_client_terms(const char *id);
+
 #endif

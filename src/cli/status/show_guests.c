@@ -444,13 +444,67 @@ static bool concerns_user(const json_t *problem)
 	return row->severity == SEVERITY_WARNING;
 }
 
+static void remove_minor_problems(json_t *problems)
+{
+	for (size_t i = json_array_size(problems); i-- > 0;)
+		if (!concerns_user(json_array_get(problems, i)))
+			(void)json_array_remove(problems, i);
+}
+
+/* Return a new reference to the original, if this computer has made a folder for a share that the
+ * original no longer has.  A restored backup brings such a folder back. */
+static json_t *find_former_original(const json_t *folder)
+{
+	if (json_object_get(folder, "guest_of"))
+		return nullptr;
+	json_auto_t *terms = exchange_client_terms(field_text(folder, "id"));
+	json_auto_t *status = terms ? peek_status() : nullptr;
+	const json_t *folders = json_object_get(status, "folders");
+
+	/* The share may go on if the original is not open, or has removed this computer. */
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		json_t *other = json_array_get(folders, i);
+
+		if (field_is(other, "id", field_text(terms, "folder_id")) &&
+		    wording_is_member(other))
+			return json_incref(other);
+	}
+	return nullptr;
+}
+
+static void check_leftover(json_t *problems, const json_t *folder)
+{
+	json_auto_t *original = find_former_original(folder);
+	const bool is_drained = field_flag(folder, "guest_drained");
+	const bool is_unused = !field_text(folder, "last_mount")[0];
+	const char *name = field_text(folder, "name");
+
+	if (!original)
+		return;
+	if (is_unused && is_drained) /* The files that it lacks have crossed to the original. */
+		(void)json_array_clear(problems);
+	else if (is_unused)
+		remove_minor_problems(problems);
+	json_t *p = problem_add(problems, PROBLEM_GUEST_ENDED,
+				"this folder was made for a guest of \"%s\", whose share has ended",
+				field_text(original, "name"));
+
+	problem_explain(p, "Nothing crosses between the two folders. %s",
+			is_drained ? "The guest's work had crossed when the share ended."
+				   : "Some work of the guest may be only in this one.");
+	if (is_unused && !is_drained)
+		problem_fix(p, "To see its files", "peerfs mount %s DIR", output_quote(name));
+	problem_fix(p, "To delete it from this computer", "peerfs leave %s --force",
+		    output_quote(name));
+}
+
 void show_guests_diagnose(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *shares = json_object_get(folder, "guests");
 
-	for (size_t i = json_array_size(problems); show_guests_is_hidden(folder) && i-- > 0;)
-		if (!concerns_user(json_array_get(problems, i)))
-			(void)json_array_remove(problems, i);
+	if (show_guests_is_hidden(folder))
+		remove_minor_problems(problems);
+	check_leftover(problems, folder);
 	show_guests_complete(shares);
 	for (size_t i = 0; wording_is_member(folder) && i < json_array_size(shares); i++) {
 		const json_t *share = json_array_get(shares, i);

@@ -5,9 +5,10 @@ import os
 
 import pytest
 
+import restoring
 from callers import Typed, await_code, finish
 from devices import eventually, helper, read, write
-from findings import await_problem, problems_in
+from findings import await_problem, cure, problems_in
 from papers import make_own, members, owners
 from shifts import boot, set_clock
 from terminal import Terminal
@@ -204,6 +205,30 @@ def a_lost_computer_ends_the_share_and_a_keeper_has_his_work(make):
     assert "guest_lost" not in problems_in(nas.json("status"))
     nas.run("mount", "acme-shared", his := nas.dir + "-his")
     eventually(lambda: read(his + "/last") == b"last")
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("is_forced", [False, True])
+def a_backup_that_brings_a_retired_guests_folder_back_says_how_to_remove_it(make, is_forced):
+    ann, bob = team(make, bob="writer")
+    fred = guest(make, ann, "--for", "fred")
+    ann.stop()
+    backup = restoring.back_up(ann)
+    ann.start()
+    write(fred.path("last"), b"last")
+    eventually(lambda: read(bob.path("acme", "last")) == b"last")
+    ann.run("retire", "fred", *["--force"] * is_forced)
+    write(ann.path("later"), b"later")
+    eventually(lambda: read(bob.path("later")) == b"later")
+    ann.stop()
+    restoring.restore_files(ann, backup)
+    ann.start()
+    said = "may be only in this one" if is_forced else "had crossed"
+    eventually(lambda: said in " ".join(ann.run("status", code=None).split()), what="the note")
+    if not is_forced:
+        assert [p["id"] for p in ann.status("acme-shared")["problems"]] == ["guest_ended"]
+    cure(ann, "guest_ended", "note", slice(-1, None))
+    assert folders(ann) == ["docs"] and read(ann.path("acme", "last")) == b"last"
 
 
 @pytest.mark.slow(3)
