@@ -46,6 +46,19 @@ struct unpublished unpublished_sum(struct content *c)
 	return sum;
 }
 
+int64_t unpublished_last_write_ms(struct content *c, int64_t now_ms)
+{
+	int64_t last_ms = 0;
+
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		const struct work *newest = f->active ? f->active : f->sealing;
+
+		if (newest && newest->mtime_ns / 1000000 <= now_ms)
+			last_ms = MAX(last_ms, newest->mtime_ns / 1000000);
+	}
+	return last_ms;
+}
+
 static const struct file *find_open(struct content *c, struct inode_id inode)
 {
 	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)

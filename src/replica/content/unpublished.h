@@ -20,6 +20,10 @@ struct unpublished {
 /* Sum up the files.  A temporary file that no other device has heard of is left out. */
 struct unpublished unpublished_sum(struct content *c);
 
+/* Return the latest modification time of a draft, or 0.  Times after now_ms do not count, because a
+ * program has set them. */
+int64_t unpublished_last_write_ms(struct content *c, int64_t now_ms);
+
 bool unpublished_is_open(struct content *c, struct inode_id inode);
 
 /* Return true if there is a record that is not about an open file. */

@@ -407,6 +407,81 @@ static void test_incarnations(void **state)
 	pair_fini(&p);
 }
 
+/* Write into an existing file of A without closing it, and stop A. */
+static void leave_draft(struct pair *p, struct inode_id file, const char *text)
+{
+	assert_int_equal(pair_write(&p->a, pair_open(&p->a, file, true), 0, TEXT(text)), ERR_OK);
+	pair_stop(&p->a);
+}
+
+/* The two have edited a file while apart.  Return the size of the version that has the name. */
+static uint64_t size_after_conflict(struct pair *p, const char *name)
+{
+	pair_link(p);
+	pair_run(p);
+	pair_same(p);
+	assert_int_equal(pair_conflicts(&p->b), 1);
+	return size_of(&p->b, name);
+}
+
+static void test_a_leftover_draft_counts_from_its_last_write(void **state)
+{
+	static const struct {
+		bool is_moved, is_newer;
+		uint64_t pause_usec;
+	} cases[] = {
+		{true, true, 60 * SECOND_USEC}, {true, false, 60 * SECOND_USEC},
+		{true, true, DAY_USEC},         {true, false, DAY_USEC},
+		{false, false, DAY_USEC}, /* as after the rollback of a disk image */
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(cases); k++) {
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		const struct inode_id file = pair_put(&p.a, "f", TEXT("1"));
+
+		pair_run(&p);
+		pair_unlink(&p);
+		pair_wait(&p, cases[k].pause_usec);
+		if (cases[k].is_newer)
+			pair_edit(&p.b, "f", TEXT("22"));
+		pair_wait(&p, cases[k].pause_usec);
+		leave_draft(&p, file, "333");
+		pair_wait(&p, cases[k].pause_usec);
+		if (!cases[k].is_newer)
+			pair_edit(&p.b, "f", TEXT("22"));
+		pair_wait(&p, cases[k].pause_usec);
+		p.a.moved = cases[k].is_moved;
+		pair_start(&p.a);
+		assert_int_equal(size_after_conflict(&p, "f"), cases[k].is_newer ? 3 : 2);
+		pair_fini(&p);
+	}
+}
+
+static void test_new_work_in_a_moved_store_is_the_newest(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	(void)pair_put(&p.a, "f", TEXT("1"));
+	const struct inode_id other = pair_put(&p.a, "other", TEXT("1"));
+
+	pair_run(&p);
+	pair_unlink(&p);
+	leave_draft(&p, other, "draft");
+	pair_wait(&p, 60 * SECOND_USEC);
+	pair_edit(&p.b, "f", TEXT("22"));
+	pair_wait(&p, 60 * SECOND_USEC);
+	p.a.moved = true;
+	pair_start(&p.a);
+	pair_edit(&p.a, "f", TEXT("333"));
+	assert_int_equal(size_after_conflict(&p, "f"), 3);
+	pair_fini(&p);
+}
+
 /* What an incarnation did and never sent is sent by the one after it, even when several ended
  * without a word, and both end with the same tree. */
 static void test_held_records_of_an_ended_incarnation(void **state)
@@ -747,6 +822,8 @@ int main(void)
 		cmocka_unit_test(test_a_cut_ends_with_what_it_cut),
 		cmocka_unit_test(test_replay_of_every_prefix),
 		cmocka_unit_test(test_incarnations),
+		cmocka_unit_test(test_a_leftover_draft_counts_from_its_last_write),
+		cmocka_unit_test(test_new_work_in_a_moved_store_is_the_newest),
 		cmocka_unit_test(test_held_records_of_an_ended_incarnation),
 		cmocka_unit_test(test_a_start_cuts_what_a_crash_left),
 		cmocka_unit_test(test_undone_over_two_crashes),

@@ -25,8 +25,8 @@
  * log has forked (log_fork.c).
  *
  * A backup may have drafts whose files this device has finished since.  Their versions must not
- * take the names from the finished ones.  The timestamps of a moved store with drafts therefore
- * ignore the wall clock at first, and follow only the changes that it knows.
+ * take the names from the finished ones.  The timestamps of a moved store therefore stay at the
+ * last write to its drafts, for a minute or until the user changes something.
  *
  * I1  a device that has begun has an incarnation
  */
@@ -35,6 +35,7 @@
 #include "replica/content/content_database.h"
 #include "replica/content/flushed.h"
 #include "replica/content/open_files.h"
+#include "replica/content/unpublished.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
@@ -52,6 +53,7 @@ struct node_start {
 	bool was_outlived;
 	struct where left; /* the end of the incarnation that a moved store has left in this run */
 	uint64_t old_stamps_until_usec;
+	int64_t last_write_ms; /* to the drafts that a moved store has started with */
 };
 
 enum err node_replay_inc(struct tree_state *tree, struct bytes body)
@@ -279,10 +281,24 @@ uint64_t node_start_incarnation(const struct node *n)
 	return log_current(n->log);
 }
 
-static void hold_back_stamps(struct node *n, const struct event *)
+static bool is_change_by_user(enum event_kind kind)
+{
+	if (kind >= EV_MAKE && kind <= EV_RESTORE) /* the operations on the tree */
+		return true;
+	return kind == EV_WRITE || kind == EV_TRUNCATE || kind == EV_ZERO || kind == EV_COPY;
+}
+
+static void hold_back_stamps(struct node *n)
 {
 	if (n->step.now < n->start->old_stamps_until_usec)
-		node_clock_hold_back_stamps(n);
+		node_clock_hold_back_stamps(n, n->start->last_write_ms);
+}
+
+static void begin_step(struct node *n, const struct event *ev)
+{
+	if (is_change_by_user(ev->kind))
+		n->start->old_stamps_until_usec = 0;
+	hold_back_stamps(n);
 }
 
 enum err node_begin(struct node *n)
@@ -291,9 +307,11 @@ enum err node_begin(struct node *n)
 		return ERR_OK;
 	write_state_start(&n->write, log_current(n->log) != 0);
 	write_state_set_cuts_due(&n->write, true);
-	if (n->write.moved && content_works(n->content))
+	if (n->write.moved && content_works(n->content)) {
 		n->start->old_stamps_until_usec = n->step.now + OLD_STAMPS_USEC;
-	hold_back_stamps(n, nullptr);
+		n->start->last_write_ms = unpublished_last_write_ms(n->content, n->step.wall_ms);
+		hold_back_stamps(n);
+	}
 	log_end_life(n->log); /* a copy of this store may be started, too */
 	node_accept_look(n);
 	const enum err e = content_review_names(n->content); /* see node_hand_over() */
@@ -486,10 +504,7 @@ static void check(struct node *n)
 }
 
 const struct part node_start_part = {
-	PART_STATE(start),
-	.waits_for = DOUBT_UNSETTLED,
-	.begin_step = hold_back_stamps,
-	.end_step = node_accept_go_on,
-	.deadline = deadline,
-	.check = check,
+	PART_STATE(start),        .waits_for = DOUBT_UNSETTLED,
+	.begin_step = begin_step, .end_step = node_accept_go_on,
+	.deadline = deadline,     .check = check,
 };

@@ -187,9 +187,9 @@ static void node_clock_begin_step(struct node *n, const struct event *ev)
 		n->step.stamp_lag_ms = MAX(c->clocks.own_ms + correction_ms - c->held_ms, 0);
 }
 
-void node_clock_hold_back_stamps(struct node *n)
+void node_clock_hold_back_stamps(struct node *n, int64_t time_ms)
 {
-	n->step.stamp_lag_ms = MAX(n->step.wall_ms, 0);
+	n->step.stamp_lag_ms = MAX(n->step.stamp_lag_ms, n->step.wall_ms - time_ms);
 }
 
 /* ---- peers ---- */

@@ -73,8 +73,8 @@ int64_t node_clock_paused_ms(const struct node *n);
 /* Return the readings of the members' clocks. */
 const struct clocks *node_clock_readings(const struct node *n);
 
-/* Let the timestamps of this step follow only the known changes, and not the wall clock. */
-void node_clock_hold_back_stamps(struct node *n);
+/* Let the timestamps of this step stay at a past time.  They still follow the known changes. */
+void node_clock_hold_back_stamps(struct node *n, int64_t time_ms);
 
 /* Send this device's clock to all peers at the end of the step. */
 void node_clock_tell_again(struct node *n);
