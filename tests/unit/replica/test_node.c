@@ -728,6 +728,96 @@ static void test_a_restored_image_goes_on(void **state)
 	}
 }
 
+static bool has_heard_all(struct side *s)
+{
+	struct node_member members[4];
+	const uint32_t count = node_members(s->node, members, ARRAY_LEN(members));
+
+	for (uint32_t k = 0; k < count; k++)
+		if (members[k].connected && !members[k].heard)
+			return false;
+	return true;
+}
+
+/* Publish each of some new files in a bundle of its own. */
+static void publish_files(struct side *s, const char *letters)
+{
+	for (; *letters; letters++) {
+		(void)pair_put(s, (char[]){*letters, 0}, TEXT("x"));
+		assert_int_equal(pair_step(s, &(struct event){.kind = EV_CUT}), ERR_OK);
+		pair_run(s->pair);
+	}
+}
+
+/* The last bundle of a restored image is sealed after some messages of the next session. */
+static void test_a_member_whose_log_has_forked_is_heard(void **state)
+{
+	(void)state;
+	for (unsigned messages = 0; messages < 24; messages++) {
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		publish_files(&p.b, "a");
+		const struct side image = p.b;
+
+		publish_files(&p.b, "b");
+		pair_unlink(&p);
+		pair_put_back(&p.b, &image);
+		pair_start(&p.b);
+		publish_files(&p.b, "cd");
+		p.b.hold_bundles = true;
+		publish_files(&p.b, "e");
+		pair_link(&p);
+		for (unsigned k = 0; k < messages && pair_run_one(&p); k++)
+			assert_true(!has_heard_all(&p.a) || shows(&p.a, "d"));
+		p.b.hold_bundles = false;
+		pair_bundle_now(&p.b, ERR_OK);
+		for (int k = 0; k < 20; k++) {
+			pair_run(&p);
+			pair_wait(&p, 3 * SECOND_USEC);
+		}
+		assert_int_equal(log_forks(p.a.node->log), 1);
+		assert_int_equal(pair_entries(&p.a), 5);
+		assert_true(has_heard_all(&p.a));
+		assert_true(has_heard_all(&p.b));
+		pair_fini(&p);
+	}
+}
+
+/* A member that does not know of a fork yet may have more of its branch than has arrived. */
+static void test_a_member_with_more_of_a_branch_is_not_heard(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	publish_files(&p.b, "a");
+	pair_unlink(&p);
+	struct side *first = pair_copy(&p.b), *second = pair_copy(&p.b);
+
+	pair_start(first);
+	publish_files(first, "b");
+	pair_start(second);
+	publish_files(second, "c");
+	publish_files(&p.b, "d");
+	for (unsigned k = 0; k < 2 * SPREAD_WINDOW_COUNT; k++) {
+		pair_edit(&p.b, "d", k % 2 ? TEXT("x") : TEXT("y"));
+		assert_int_equal(pair_step(&p.b, &(struct event){.kind = EV_CUT}), ERR_OK);
+	}
+	publish_files(&p.b, "f");
+	pair_meet(&p.a, first);
+	pair_run(&p);
+	pair_unlink(&p);
+	pair_meet(&p.a, second);
+	pair_run(&p);
+	pair_unlink(&p);
+	assert_int_equal(log_forks(p.a.node->log), 1);
+	pair_meet(&p.a, &p.b);
+	while (pair_run_one(&p))
+		assert_true(!has_heard_all(&p.a) || shows(&p.a, "f"));
+	pair_fini(&p);
+}
+
 /* What its other life has published may come from a member that never said that it has it.  What
  * was written here meanwhile has not seen that: both stay. */
 static void test_a_restored_image_gets_a_bundle_back(void **state)
@@ -812,6 +902,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_restored_image_publishes_again),
 		cmocka_unit_test(test_a_restored_image_goes_on),
+		cmocka_unit_test(test_a_member_with_more_of_a_branch_is_not_heard),
+		cmocka_unit_test(test_a_member_whose_log_has_forked_is_heard),
 		cmocka_unit_test(test_a_restored_image_gets_a_bundle_back),
 		cmocka_unit_test(test_who_boasts_takes_no_places),
 		cmocka_unit_test(test_what_one_does_the_other_shows),

@@ -298,6 +298,22 @@ bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1])
 	return roster_name(n->roster, name);
 }
 
+/* Return true if this device holds every bundle that a peer is known to have. */
+static bool holds_all_of(const struct node *n, const struct peer *p)
+{
+	if (vector_covers(log_held(n->log), p->theirs))
+		return true;
+	if (!vector_covers(log_held(n->log), p->received.vector))
+		return false;
+	/* The peer has sent bundles since its last vector.  One of a forked log has the number that
+	 * its author gave it, but is held under that of its branch. */
+	struct vector *held = log_held_as_one(n->log);
+	const bool holds_all = vector_covers(held, p->theirs);
+
+	vector_unref(held);
+	return holds_all;
+}
+
 static void describe(struct node *n, const struct roster_member *m, struct node_member *ret)
 {
 	*ret = (struct node_member){
@@ -326,8 +342,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		ret->connected = true;
 		ret->peer = p->session;
 		ret->lacks = log_lacks(n->log, p->theirs);
-		ret->heard = p->greeted && p->has_sent_contacts &&
-			     vector_covers(log_held(n->log), p->theirs);
+		ret->heard = p->greeted && p->has_sent_contacts && holds_all_of(n, p);
 		ret->fetched = p->fetched;
 		ret->served = p->served;
 		ret->wrong = p->wrong;
