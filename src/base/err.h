@@ -26,7 +26,7 @@
 	X(INVAL, EINVAL, "invalid argument")                                                       \
 	X(NAMETOOLONG, ENAMETOOLONG, "name too long")                                              \
 	X(PERM, EPERM, "operation not permitted")                                                  \
-	X(ROFS, EROFS, "this device may only read this folder")                                    \
+	X(ROFS, EROFS, "this computer may only read this folder")                                  \
 	X(LOOP, EINVAL, "a directory cannot be moved into itself")                                 \
 	X(STALE, ESTALE, "stale file handle")                                                      \
 	X(NODATA, ENODATA, "no such attribute")                                                    \
@@ -40,8 +40,8 @@
 	X(DAMAGED, EIO, "stored data is damaged")                                                  \
 	X(MALFORMED, EIO, "malformed data from a peer or a file")                                  \
 	X(FORGED, EIO, "invalid signature or authentication tag")                                  \
-	X(UNREACHABLE, EHOSTUNREACH, "no reachable device holds these bytes")                      \
-	X(TIMEDOUT, ETIMEDOUT, "the devices that hold these bytes did not answer in time")         \
+	X(UNREACHABLE, EHOSTUNREACH, "no reachable computer holds these bytes")                    \
+	X(TIMEDOUT, ETIMEDOUT, "the computers that hold these bytes did not answer in time")       \
 	X(FULL, ENOBUFS, "an internal limit was reached")                                          \
 	X(AGAIN, EAGAIN, "temporarily unavailable")                                                \
 	X(REFUSED, EACCES, "permission denied")                                                    \

@@ -16,11 +16,11 @@
 #define DEVICE_SEED 32
 
 /* The causes that device_read() gives for ERR_AGAIN, ERR_REFUSED and ERR_DAMAGED. */
-#define DEVICE_LOCKED "this device's key is locked"
-#define DEVICE_EXPOSED "the device key %s is readable by other users"
-#define DEVICE_DAMAGED "the device key %s is damaged"
+#define DEVICE_LOCKED "this computer's key is locked"
+#define DEVICE_EXPOSED "the computer's key %s is readable by other users"
+#define DEVICE_DAMAGED "the computer's key %s is damaged"
 #define DEVICE_RESTORE                                                                             \
-	"Restore it from a backup, or move it away and join the folders again as a new device."
+	"Restore it from a backup, or move it away and join the folders again as a new computer."
 
 /* Read the key, or make it and its folder if there is none (*made).  ERR_AGAIN: it is locked. */
 enum err device_load(const struct paths *p, struct sign_pair *ret, bool *made, char *why,

@@ -267,7 +267,7 @@ def bytes_nobody_has(make):
     about = b.about("f")
     assert about["last_failure"] and about["state"] == "remote", about
     assert "failed" in b.run("status", b.path("f"))
-    assert "a read of /f failed: no reachable device" in read(b.log).decode()
+    assert "a read of /f failed: no reachable computer" in read(b.log).decode()
     a.start()
     eventually(lambda: b.connected() == 1, what="a connection")
     assert read(b.path("f")) == read(a.path("f"))
