@@ -18,6 +18,7 @@
 #include "cli/web/web_receive.h"
 #include "cli/web/web_text.h"
 #include "os/field.h"
+#include "os/path_field.h"
 #include <sys/stat.h>
 
 #define DEFAULT_EXPIRES "7d"
@@ -144,13 +145,13 @@ static enum exits find_path(const char *arg, struct located *ret_folder, json_t 
 	if (!path)
 		return x;
 	if (path[0] != '/' && locate_named_path(arg, ret_folder)) { /* It is not mounted. */
-		*ret_hex = web_text_to_hex(path);
+		*ret_hex = path_field_hex(path);
 		return EXIT_DONE;
 	}
 	if (!find_folder(path, ret_folder))
 		return client_fail(EXIT_NO_SUCH, "%s is not in a shared folder", arg);
-	json_auto_t *name = web_text_to_hex(ret_folder->name),
-		    *below = web_text_to_hex(path + strlen(ret_folder->dir));
+	json_auto_t *name = path_field_hex(ret_folder->name),
+		    *below = path_field_hex(path + strlen(ret_folder->dir));
 
 	if (!name || !below)
 		return client_fail(EXIT_FAILED, "out of memory");
@@ -199,7 +200,7 @@ static enum exits make_subdirectory(const struct web_backend *backend, const cha
 	for (unsigned number = 1;; number++) {
 		(void)snprintf(name, sizeof(name), number > 1 ? "/received-%s-%u" : "/received-%s",
 			       date, number);
-		json_auto_t *name_hex = web_text_to_hex(name);
+		json_auto_t *name_hex = path_field_hex(name);
 		json_auto_t *hex = json_pack("s+", dir_hex, json_string_value(name_hex));
 		json_auto_t *made = web_backend_ask(
 			backend, "mkdir",

@@ -13,6 +13,19 @@ bool path_field_is_utf8(const char *text)
 	return string != nullptr;
 }
 
+json_t *path_field_hex(const char *text)
+{
+	char *hex = malloc(2 * strlen(text) + 1);
+
+	if (!hex)
+		return nullptr;
+	ids_hex(bytes_text(text), hex);
+	json_t *string = json_string(hex);
+
+	free(hex);
+	return string;
+}
+
 json_t *path_field_put(json_t *object, const char *key, const char *path)
 {
 	char key_hex[32];
@@ -21,13 +34,10 @@ json_t *path_field_put(json_t *object, const char *key, const char *path)
 		field_set_text(object, key, path);
 		return object;
 	}
-	char *hex = malloc(2 * strlen(path) + 1);
-
-	if (hex)
-		ids_hex(bytes_text(path), hex);
 	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
-	field_set_text(object, key_hex, hex ? hex : "");
-	free(hex);
+	json_t *hex = path_field_hex(path);
+
+	field_set(object, key_hex, hex ? hex : json_string(""));
 	return object;
 }
 

@@ -12,6 +12,9 @@
 
 bool path_field_is_utf8(const char *text);
 
+/* Return a new string with the bytes of a text in hexadecimal, or NULL. */
+json_t *path_field_hex(const char *text);
+
 /* Put a path into an object, and return the object. */
 json_t *path_field_put(json_t *object, const char *key, const char *path);
 

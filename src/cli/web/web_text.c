@@ -24,18 +24,6 @@ char *web_text_from_hex(const json_t *value)
 	return NULL;
 }
 
-json_t *web_text_to_hex(const char *text)
-{
-	char *hex = malloc(2 * strlen(text) + 1);
-
-	if (hex)
-		ids_hex(bytes_text(text), hex);
-	json_t *string = json_string(hex);
-
-	free(hex);
-	return string;
-}
-
 static struct bytes bytes_of(const json_t *string)
 {
 	return (struct bytes){(const uint8_t *)json_string_value(string),

@@ -10,9 +10,6 @@
  * longer than a path, or contains a NUL. */
 char *web_text_from_hex(const json_t *value);
 
-/* Return a text in hexadecimal as a new string, or NULL without memory. */
-json_t *web_text_to_hex(const char *text);
-
 /*
  * Make every string in an object safe to show, in place, with base/escape.h.  The strings need not
  * be UTF-8.  The string "lines" keeps its tabs and line ends.  A name or a path gets a

@@ -17,6 +17,7 @@
 #include "cli/web/web_text.h"
 #include "os/clock.h"
 #include "os/field.h"
+#include "os/path_field.h"
 #include <inttypes.h>
 #include <stdckdint.h>
 #include <sys/stat.h>
@@ -174,7 +175,7 @@ static const struct entry *put_step(struct zip *z, uint64_t step, uint64_t offse
 
 static json_t *parameters_for(const char *path)
 {
-	return json_pack("{s:o}", "path_hex", web_text_to_hex(path));
+	return json_pack("{s:o}", "path_hex", path_field_hex(path));
 }
 
 static json_t *inode_of(const struct entry *e)

@@ -2,9 +2,7 @@
 /*
  * file_store.c - store a file from a socket, completely or not at all
  *
- * The file has no name until it is complete.  With "keep_both", it takes the first free numbered
- * name, unless an earlier one has the same contents.  A repeated request thus makes no duplicate,
- * also after a restart.
+ * The file has no name until it is complete (file_naming.h).
  *
  * An upload with a "checksum" can be resumed.  Its bytes go to a partial upload first, and enter
  * the replica only when all have arrived.  The checksum starts as 64 zeros.  For each MiB, it
@@ -16,9 +14,9 @@
  * the work of BYPASS_USEC.
  *
  * On a small disk, the partial upload gives its space back while the replica takes the bytes, so
- * resuming needs no more room than a plain upload.  If even that is missing, as in a cache that has
- * to evict, the bytes go straight to the replica.  The empty partial upload then only shows that an
- * attempt is running.
+ * resuming needs no more space than a plain upload.  If even that is missing, as in a cache that
+ * has to evict, the bytes go straight to the replica.  The empty partial upload then only shows
+ * that an attempt is running.
  *
  * A large file is imported (store/imports.h), so that the store writes it only once.  An import
  * delays collection and eviction, and is cancelled after a minute without progress.  So it ends as
@@ -33,18 +31,16 @@
 #include "base/hash.h"
 #include "codec/sqlite.h"
 #include "daemon/rpc/cancel.h"
-#include "daemon/rpc/edit/edit.h"
+#include "daemon/rpc/edit/file_naming.h"
 #include "daemon/rpc/edit/file_patch.h"
-#include "daemon/rpc/entry_stamp.h"
-#include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/history/version_request.h"
-#include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostearly.h"
 #include "folder/hostspace.h"
 #include "fuse/union/unionfs.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/path_field.h"
 #include "replica/parts/peers/node_people.h"
 #include "replica/tree/view/trash.h"
 #include "store/partial_upload.h"
@@ -61,11 +57,8 @@
  * than a minute as two changes. */
 #define BYPASS_USEC (50 * SECOND_USEC)
 #define CLOSING_COPY_BYTES (256U << 20) /* so that the daemon stops within a few seconds */
-#define EXTENSION_MAX 16
 #define SHA256_HEX_SIZE (2 * crypto_hash_sha256_BYTES + 1)
 #define INTERRUPTED "the upload was interrupted"
-
-enum if_taken { TAKEN_FAIL, TAKEN_REPLACE, TAKEN_KEEP_BOTH };
 
 struct upload {
 	struct edit edit;
@@ -92,33 +85,6 @@ struct upload {
 		size_t waiting; /* the bytes after those, in part */
 	} bypass;
 };
-
-static json_t *stamp_of(const struct edit *edit)
-{
-	struct entry_stamp stamp = {0};
-
-	assert(edit->exists);
-	entry_stamp_add(&stamp, &edit->entry, &edit->st);
-	return entry_stamp_text(&stamp);
-}
-
-/* Check that the file may be replaced, and that it still has the request's "stamp", if any. */
-static enum err check_replace(void *arg, struct node *n)
-{
-	struct edit *edit = arg;
-	const enum err e = edit_check_entry(edit, n);
-
-	if (e || !edit->exists)
-		return e;
-	if (edit->entry.type != TYPE_FILE)
-		return edit_refuse(edit->a, ERR_REFUSED, "only a regular file can be replaced");
-	json_auto_t *stamp = stamp_of(edit);
-	const struct bytes shown = bytes_text(field_text(edit->a->parameters, "stamp"));
-
-	if (!stamp || !bytes_prefix(bytes_text(json_string_value(stamp)), shown))
-		return edit_refuse(edit->a, ERR_STALE, ENTRY_STAMP_CHANGED);
-	return ERR_OK;
-}
 
 /* Copy a path without the repeated slashes that scripts produce.  The caller frees it. */
 static char *with_single_slashes(const char *path)
@@ -153,7 +119,7 @@ static enum err prepare(struct asked *a, const char *path, struct upload *u)
 	if (u->if_taken == TAKEN_KEEP_BOTH) /* An existing entry is left alone. */
 		return ERR_OK;
 	host_lock(h);
-	e = check_replace(&u->edit, host_node(h));
+	e = file_naming_check_replace(&u->edit, host_node(h));
 	host_unlock(h);
 	return e;
 }
@@ -291,7 +257,7 @@ static enum exits on_upload_check(struct asked *a)
 		field_set_flag(a->result, "cannot_resume", true);
 	close_partial(&u, true);
 	if (u.edit.exists) {
-		field_set(a->result, "stamp", stamp_of(&u.edit));
+		field_set(a->result, "stamp", file_naming_stamp(&u.edit));
 		field_set_number(a->result, "size", u.edit.st.size);
 		field_set_signed(a->result, "modified_ms", u.edit.st.mtime_ns / 1000000);
 	}
@@ -682,166 +648,16 @@ static enum err fill(struct upload *u)
 	return e ? e : edit_flush(a);
 }
 
-/* Compare the upload with an open file.  A file that cannot be read counts as different. */
-static bool has_same_bytes(const struct upload *u, uint64_t file)
-{
-	const uint32_t half = PART_BYTES / 2;
-	struct host *h = u->edit.host;
-	uint32_t len = 1, other_len;
-
-	for (uint64_t off = 0; len; off += len) {
-		if (host_read(h, u->file, off, half, 0, true, u->part, &len))
-			return false;
-		if (host_read(h, file, off, half, 0, true, u->part + half, &other_len))
-			return false;
-		if (len != other_len || memcmp(u->part, u->part + half, len) != 0)
-			return false;
-	}
-	return true;
-}
-
-/* Return true if an existing file has the uploaded contents, so that the upload can be dropped. */
-static bool is_duplicate(const struct upload *u, const struct edit *other)
-{
-	struct event ev = {.kind = EV_OPEN, .open.inode = other->entry.id};
-	struct host *h = other->host;
-
-	assert(other->exists);
-	if (other->entry.type != TYPE_FILE || other->st.size != u->size)
-		return false;
-	if (host_step(h, &ev))
-		return false;
-	if (!other->st.unsealed && u->size)
-		(void)!plan_runner_fetch(h, other->entry.file, other->st.a.version);
-	const bool is_same = has_same_bytes(u, ev.open.file);
-
-	return !host_release(h, ev.open.file, false) && is_same;
-}
-
-/* Check the name again.  The user who has trashed its directory has not seen the upload. */
-static enum err check_destination(void *arg, struct node *n)
-{
-	struct edit *edit = arg;
-
-	if (trash_locate(node_view(n), edit->at.parent, NULL) == TRASH_ENTRY)
-		return edit_refuse(edit->a, ERR_STALE, "its directory was moved to the trash");
-	return edit_check_name(edit, n);
-}
-
-static enum err link_as(const struct upload *u, struct edit *edit, struct bytes name)
-{
-	struct event ev = {
-		.kind = EV_LINK, .by_daemon = true, .link = {u->inode, edit->at.parent, name}};
-
-	assert(!edit->lacks_parent); /* Otherwise edit->at is a directory above the file. */
-	return host_step_if(edit->host, &ev, check_destination, edit);
-}
-
-/* Turn "/a.jpg" into "/a (2).jpg", and shorten the name if necessary.  The caller frees it. */
-static char *numbered(const char *path, unsigned number)
-{
-	const char *name = basename(path), *extension = strrchr(name + 1, '.');
-	char suffix[EXTENSION_MAX + 16], *result;
-
-	if (!extension || strlen(extension) > EXTENSION_MAX)
-		extension = name + strlen(name);
-	const int len =
-		snprintf(suffix, sizeof(suffix), " (%u)%.*s", number, EXTENSION_MAX, extension);
-	const char *end = name + MIN(extension - name, NAME_BYTES_MAX - len);
-
-	while (end > name && (*end & 0xc0) == 0x80)
-		end--;
-	if (number == 1)
-		return asprintf(&result, "%s", path) < 0 ? NULL : result;
-	return asprintf(&result, "%.*s%s", (int)(end - path), path, suffix) < 0 ? NULL : result;
-}
-
-static json_t *hex_of(const char *text)
-{
-	auto_free char *hex = malloc(2 * strlen(text) + 1);
-
-	if (hex)
-		ids_hex(bytes_text(text), hex);
-	return json_string(hex);
-}
-
-static enum err keep_both(const struct upload *u)
-{
-	for (unsigned number = 1;; number++) {
-		auto_free char *path = numbered(u->edit.path, number);
-		struct edit edit;
-		enum err e = path ? edit_begin(u->edit.a, path, false, &edit) : fail(ERR_NOMEM);
-
-		if (e)
-			return e;
-		/* A directory that has taken the name of a link's may be somebody else's. */
-		const bool is_other = method_text(edit.a, "link") &&
-				      !inode_equal(edit.at.parent, u->edit.at.parent);
-
-		if (edit.lacks_parent || is_other) /* It existed when the upload began. */
-			return edit_refuse(edit.a, ERR_STALE,
-					   "its directory was renamed or deleted");
-		e = edit.exists ? ERR_EXIST : link_as(u, &edit, edit.at.name);
-		if (e == ERR_EXIST && !(edit.exists && is_duplicate(u, &edit)))
-			continue;
-		if (e && e != ERR_EXIST)
-			return e;
-		edit.a->result = json_pack("{s:o*, s:o*}", "duplicate", e ? json_true() : NULL,
-					   "name_hex", number > 1 ? hex_of(basename(path)) : NULL);
-		return ERR_OK;
-	}
-}
-
-/* A replaced file reaches the history only once its writes are a version. */
-static bool is_saved(const struct edit *edit)
-{
-	host_lock(edit->host);
-	const bool is_written = node_is_written(host_node(edit->host), edit->entry.id);
-
-	host_unlock(edit->host);
-	return !is_written;
-}
-
-/* A rename would give the old database's journal to the new one. */
-static enum err replace_database(struct upload *u)
-{
-	const struct place at = u->edit.at;
-	struct event ev = {.kind = EV_UNLINK, .by_daemon = true, .name = {at.parent, at.name}};
-	enum err e = host_step_if(u->edit.host, &ev, check_replace, &u->edit);
-
-	e = e ? e : edit_remove_journals(&u->edit);
-	return e ? e : link_as(u, &u->edit, at.name);
-}
-
 static enum err give_name(struct upload *u)
 {
-	const struct place at = u->edit.at;
-	const struct bytes temporary = bytes_text(u->temporary);
-	struct event rename = {.kind = EV_RENAME,
-			       .by_daemon = true,
-			       .rename = {at.parent, at.parent, temporary, at.name, 0}};
-	struct event undo = {.kind = EV_UNLINK, .by_daemon = true, .name = {at.parent, temporary}};
-
-	if (u->if_taken == TAKEN_KEEP_BOTH)
-		return keep_both(u);
-	if (u->if_taken == TAKEN_FAIL || !u->edit.exists) /* A link never replaces an entry. */
-		return link_as(u, &u->edit, at.name);
-	/* The file may have been saved again during the upload. */
-	if (save_wait_for(u->edit.a, u->edit.a->folder,
-			  (struct saves_query){.inode = u->edit.entry.id}))
-		return fail(ERR_CLOSED);
-	if (!is_saved(&u->edit))
-		return edit_refuse(u->edit.a, ERR_STALE, edit_why_written(u->edit.a));
-	if (u->edit.has_journal)
-		return replace_database(u);
-	enum err e = link_as(u, &u->edit, temporary);
-
-	if (e)
-		return e;
-	e = host_step_if(u->edit.host, &rename, check_replace, &u->edit);
-	if (e)
-		(void)!host_step(u->edit.host, &undo);
-	return e;
+	static_assert(PART_BYTES >= FILE_NAMING_BUFFER_BYTES);
+	return file_naming_give(&(struct file_naming){.edit = &u->edit,
+						      .if_taken = u->if_taken,
+						      .inode = u->inode,
+						      .file = u->file,
+						      .size = u->size,
+						      .temporary = u->temporary,
+						      .buffer = u->part});
 }
 
 static enum err store(struct upload *u)
@@ -969,7 +785,7 @@ static enum exits on_upload_directory(struct asked *a)
 		path[root_len] = 0;
 	if (!e)
 		a->result = json_pack("{s:o, s:o}", "id", version_request_id(dir.id.inc, dir.id.op),
-				      "path_hex", hex_of(path));
+				      "path_hex", path_field_hex(path));
 	free(path);
 	return edit_end(a, e);
 }
