@@ -194,7 +194,7 @@ def a_team_is_told_what_it_did(make):
     assert 'this invitation is for "docs", as a reader' in ann.error
     bob.join(invitation)
     plan = Terminal(ann, "create", "logo", os.path.join(ann.home, "logo"))
-    assert "is your recovery paper" in (text := " ".join(plan.plan().split()))
+    assert "uses your recovery paper" in (text := " ".join(plan.plan().split()))
     assert "recovery --paper" not in text
     plan.answer("n").finish(1)
 
