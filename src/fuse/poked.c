@@ -313,6 +313,23 @@ void poked_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const 
 		entries_symlink(req, target, parent, name);
 }
 
+/* Return true if the name that the kernel is about to remove can only lead to that inode. */
+static bool leads_to(struct mount *m, fuse_ino_t parent, const struct pokes_order *o,
+		     struct inode_id id)
+{
+	struct inode_id has;
+
+	if (nodes_name_inode(m->nodes, parent, name_of(&o->at), &has))
+		return inode_equal(has, id);
+	if (o->what.type == TYPE_DIR)
+		return false;
+	if (o->now.type) /* A program may have looked up the file that is there now. */
+		return false;
+	/* Not all lookups of a file are counted, so a late FORGET for an earlier one can take the
+	 * name from the table between this process's lookup and its removal. */
+	return true;
+}
+
 static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, bool dir)
 {
 	struct mount *m = mount_of(req);
@@ -323,13 +340,11 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, boo
 		refuse(req);
 		return;
 	}
-	struct inode_id id = {0}, has;
+	struct inode_id id = {0};
 	if (!c.stub)
 		id = c.o.what.id;
 	unionfs_lock(m->fs);
-	bool ok = same_thing(shown_at(m, &c.o.at), c.o.now) &&
-		  nodes_name_inode(m->nodes, parent, name_of(&c.o.at), &has) &&
-		  inode_equal(has, id);
+	bool ok = same_thing(shown_at(m, &c.o.at), c.o.now) && leads_to(m, parent, &c.o, id);
 	if (dir && !c.stub)
 		ok = ok && !unionfs_is_shown(m->fs, id);
 	if (ok)
