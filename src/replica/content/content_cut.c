@@ -234,13 +234,31 @@ static enum err set_old_place(struct content *c, struct step *s, struct file *f,
 	return e ? e : content_mark_old_place(c, s, f);
 }
 
+/* Return the last place of a file that is not shown.  The name may point into row. */
+static struct place last_place(struct content *c, const struct file *f, struct place_row *row)
+{
+	auto_inode inode = {0};
+
+	if (cells_inode(c->k.view, f->inode, &inode) && reg_last_name(c->k.view, &inode, row))
+		return (struct place){row->parent, {row->name, row->name_len}};
+	return (struct place){INODE_ROOT, bytes_text(UNKNOWN_NAME)};
+}
+
 enum err content_place_before_rebuild(struct content *c, struct file *f)
 {
+	struct place_row row;
 	struct shown now;
 
-	if (f->old_place || f->copy || !may_be_written(f) || view_find(c->k.view, f->inode, &now))
+	if (f->old_place || f->copy || !may_be_written(f))
 		return ERR_OK;
-	return remember_for_copy(c, f, &(struct place){now.at, {now.name, now.name_len}});
+	if (!view_find(c->k.view, f->inode, &now))
+		return remember_for_copy(c, f, &(struct place){now.at, {now.name, now.name_len}});
+	if (!f->named)
+		return ERR_OK;
+	/* It has a name that the tree does not show, so no user has removed it. */
+	const struct place at = last_place(c, f, &row);
+
+	return remember_for_copy(c, f, &at);
 }
 
 /*
@@ -323,16 +341,6 @@ static bool may_come_back(struct content *c, const struct file *f)
 {
 	return f->robbed ||
 	       (f->sealing && !view_removed_by(c->k.view, f->inode, outbox_is_own, c->k.outbox));
-}
-
-/* Return the last place of a removed file.  The name may point into row. */
-static struct place last_place(struct content *c, const struct file *f, struct place_row *row)
-{
-	auto_inode inode = {0};
-
-	if (cells_inode(c->k.view, f->inode, &inode) && reg_last_name(c->k.view, &inode, row))
-		return (struct place){row->parent, {row->name, row->name_len}};
-	return (struct place){INODE_ROOT, bytes_text(UNKNOWN_NAME)};
 }
 
 static enum err note_last_name(struct content *c, struct step *s, struct file *f)
