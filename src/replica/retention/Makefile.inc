@@ -5,6 +5,7 @@ libcore_a_SOURCES += \
 	src/replica/retention/cache_share.c src/replica/retention/cache_share.h \
 	src/replica/retention/supplier.c src/replica/retention/supplier.h \
 	src/replica/retention/cache.c src/replica/retention/cache.h \
+	src/replica/retention/clearances.c src/replica/retention/clearances.h \
 	src/replica/retention/early_thinning.c src/replica/retention/early_thinning.h \
 	src/replica/retention/history_costs.c src/replica/retention/history_costs.h \
 	src/replica/retention/collect.c src/replica/retention/collect.h \

@@ -25,16 +25,8 @@ enum early_thinning_verdict early_thinning_judge(const struct early_thinning_fac
 		return THIN_EARLY_SEVERAL_WRITERS;
 	if (!f->absent_obey) /* It could change the version while it catches up. */
 		return THIN_EARLY_OLD_MEMBER;
-	if (!f->all_answered) /* Nobody knows what that member has passed on. */
-		return THIN_EARLY_SILENT_MEMBER;
-	if (!f->is_author_present) /* The same holds for the author. */
-		return THIN_EARLY_AUTHOR_ABSENT;
-	if (!f->present_acknowledged) /* A present member may have it open. */
-		return THIN_EARLY_UNACKNOWLEDGED;
-	if (f->is_exposed)
-		return THIN_EARLY_EXPOSED;
-	if (!f->is_noticed) /* It could still reach an absent member without a warning. */
-		return THIN_EARLY_UNNOTICED;
+	if (!f->is_cleared)
+		return THIN_EARLY_UNCLEARED;
 	return THIN_EARLY_GOES;
 }
 

@@ -23,20 +23,14 @@ constexpr uint32_t EARLY_THINNING_MIN_BYTES = 1u << 20;
 /* A survey lists at most so many versions.  A later one finds the rest. */
 constexpr uint32_t EARLY_THINNING_CANDIDATES_MAX = 1u << 16;
 
-/* A member is *present* if the keeper has asked it what it has passed on, and otherwise *absent*.
- */
 struct early_thinning_facts {
 	enum thin_outlook outlook;
 	bool may_be_yielded; /* the keeper that ended it has dropped its copy, or has not said */
 	bool is_stable; /* every member that may have seen it has acknowledged its end */
 	/* The others matter only if it is not stable. */
 	bool has_one_writer; /* one writer id wrote and ended it, in one log */
-	bool absent_obey; /* every absent member is known to obey notices */
-	bool all_answered; /* the present members */
-	bool is_author_present; /* and has not restarted since */
-	bool present_acknowledged; /* its end; this keeper included */
-	bool is_exposed; /* a present member may have passed it to an absent one */
-	bool is_noticed; /* the present members have stored a notice that covers its end */
+	bool absent_obey; /* every member that is away now is known to obey notices */
+	bool is_cleared; /* clearances.h */
 };
 
 enum early_thinning_verdict {
@@ -45,11 +39,7 @@ enum early_thinning_verdict {
 	THIN_EARLY_LAST_COPY,
 	THIN_EARLY_SEVERAL_WRITERS,
 	THIN_EARLY_OLD_MEMBER,
-	THIN_EARLY_SILENT_MEMBER,
-	THIN_EARLY_AUTHOR_ABSENT,
-	THIN_EARLY_UNACKNOWLEDGED,
-	THIN_EARLY_EXPOSED,
-	THIN_EARLY_UNNOTICED
+	THIN_EARLY_UNCLEARED
 };
 
 /* Say whether a version may be thinned early, or else why not. */

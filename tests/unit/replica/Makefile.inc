@@ -107,6 +107,7 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_fragments \
 	tests/unit/replica/retention/test_holds \
 	tests/unit/replica/retention/test_cache \
+	tests/unit/replica/retention/test_clearances \
 	tests/unit/replica/retention/test_disk_order \
 	tests/unit/replica/retention/test_early_thinning \
 	tests/unit/replica/retention/test_full_history \

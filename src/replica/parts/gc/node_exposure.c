@@ -4,12 +4,18 @@
  *
  * I1  an answer leaves only after the question's notices are durable
  * I2  answers count only under the roster under which they were asked for
+ * I3  a clearance counts only while its log's bundles have the same numbers
+ *
+ * Row: STATE_THIN 'c' -> the clearances.  It is not journaled, as its loss only keeps versions.
  */
 #include "replica/parts/gc/node_exposure.h"
 #include "codec/thinning_wire.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/gc/node_full.h"
 #include "replica/parts/gc/node_notices.h"
+#include "replica/retention/clearances.h"
+
+static const uint8_t clearances_key[] = {TABLE_STATE, STATE_THIN, 'c'};
 
 struct witness { /* a present member other than this device */
 	struct device_id device;
@@ -18,29 +24,32 @@ struct witness { /* a present member other than this device */
 	int64_t yielded_ms;
 };
 
-struct node_exposure {
-	const struct vector *passed; /* held at the start or at the end of a session; owned */
-	bool is_passed_unknown; /* memory was short, so all that is held counts */
-	uint32_t sessions; /* after the last step */
-	/* The last question: */
+struct question {
 	uint64_t number; /* 0: there is none */
 	struct witness *witnesses; /* owned */
 	uint32_t count;
+	uint64_t log, writer; /* of this device */
 	bool absent_obey;
 	const struct vector *notices; /* that this device has stored too; owned */
 	const struct vector *exposed; /* by this device and the answers; owned */
 };
 
+struct node_exposure {
+	const struct vector *passed; /* held at the start or at the end of a session; owned */
+	bool is_passed_unknown; /* memory was short, so all that is held counts */
+	uint32_t sessions; /* after the last step */
+	struct question question; /* the last one */
+	struct clearances clearances;
+};
+
 static void forget_question(struct node *n)
 {
-	struct node_exposure *x = n->exposure;
+	struct question *q = &n->exposure->question;
 
-	free(x->witnesses);
-	vector_unref(x->notices);
-	vector_unref(x->exposed);
-	*x = (struct node_exposure){.passed = x->passed,
-				    .is_passed_unknown = x->is_passed_unknown,
-				    .sessions = x->sessions};
+	free(q->witnesses);
+	vector_unref(q->notices);
+	vector_unref(q->exposed);
+	*q = (struct question){};
 }
 
 static void fini(struct node *n)
@@ -61,7 +70,7 @@ static struct vector *with_held(struct node *n, const struct vector *vector)
 	return joined;
 }
 
-static void note_step(struct node *n, const struct event *ev)
+static void note_sessions(struct node *n, const struct event *ev)
 {
 	struct node_exposure *x = n->exposure;
 	/* The replica also ends sessions by itself. */
@@ -124,6 +133,7 @@ static enum err answer(struct node *n, const struct peer *from,
 		return fail(ERR_NOMEM);
 	thinning_wire_encode(&body, &m);
 	vector_unref(m.vector);
+	stable_hurry(n->stable, &n->step); /* A clearance also needs the acknowledgement. */
 	return node_notices_send(n, from->session, &body); /* I1 */
 }
 
@@ -143,12 +153,25 @@ bool node_exposure_would_ask(struct node *n, const struct device_id *member)
 	return false;
 }
 
-static struct witness *find_witness(const struct node_exposure *x, const struct device_id *device)
+static struct witness *find_witness(const struct question *q, const struct device_id *device)
 {
-	for (uint32_t k = 0; k < x->count; k++)
-		if (device_equal(&x->witnesses[k].device, device))
-			return &x->witnesses[k];
+	for (uint32_t k = 0; k < q->count; k++)
+		if (device_equal(&q->witnesses[k].device, device))
+			return &q->witnesses[k];
 	return nullptr;
+}
+
+static bool is_absent(struct node *n, const struct roster_member *m)
+{
+	return core_is_other_member(n, m) && !node_exposure_would_ask(n, &m->device);
+}
+
+bool node_exposure_has_absent(struct node *n)
+{
+	for (uint32_t k = 0; k < roster_count(n->roster); k++)
+		if (is_absent(n, roster_at(n->roster, k)))
+			return true;
+	return false;
 }
 
 bool node_exposure_absent_obey(struct node *n)
@@ -159,11 +182,7 @@ bool node_exposure_absent_obey(struct node *n)
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
 		const struct roster_member *m = roster_at(n->roster, k);
 
-		if (!core_is_other_member(n, m))
-			continue;
-		if (node_exposure_would_ask(n, &m->device)) /* It is present. */
-			continue;
-		if (!node_notices_are_obeyed_by(n, &m->device))
+		if (is_absent(n, m) && !node_notices_are_obeyed_by(n, &m->device))
 			return false;
 	}
 	return true;
@@ -172,28 +191,28 @@ bool node_exposure_absent_obey(struct node *n)
 /* Choose the witnesses, and append the ids of all present members to a list. */
 static enum err list_present(struct node *n, struct wr *present)
 {
-	struct node_exposure *x = n->exposure;
+	struct question *q = &n->exposure->question;
 
-	x->witnesses = calloc(spread_count(n->spread) + 1, sizeof(*x->witnesses));
+	q->witnesses = calloc(spread_count(n->spread) + 1, sizeof(*q->witnesses));
 	wr_u64(present, gossip_id(&n->config.device.pub));
-	for (uint32_t k = 0; x->witnesses && k < spread_count(n->spread); k++) {
+	for (uint32_t k = 0; q->witnesses && k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 
 		if (!is_asked(p))
 			continue;
-		if (find_witness(x, &p->device)) /* It has several sessions. */
+		if (find_witness(q, &p->device)) /* It has several sessions. */
 			continue;
-		if (x->count + 1 == THINNING_PRESENT_MAX)
+		if (q->count + 1 == THINNING_PRESENT_MAX)
 			break;
-		x->witnesses[x->count++].device = p->device;
+		q->witnesses[q->count++].device = p->device;
 		wr_u64(present, gossip_id(&p->device));
 	}
-	return x->witnesses && !present->bad ? ERR_OK : fail(ERR_NOMEM);
+	return q->witnesses && !present->bad ? ERR_OK : fail(ERR_NOMEM);
 }
 
 enum err node_exposure_ask(struct node *n, const struct vector *notices)
 {
-	struct node_exposure *x = n->exposure;
+	struct question *q = &n->exposure->question;
 	auto_wr present = {};
 	auto_wr body = {};
 
@@ -202,18 +221,20 @@ enum err node_exposure_ask(struct node *n, const struct vector *notices)
 
 	if (e && e != ERR_FULL)
 		return e;
-	x->notices = e ? nullptr : vector_ref(notices);
+	q->notices = e ? nullptr : vector_ref(notices);
 	e = list_present(n, &present);
 	if (e)
 		return e;
-	x->exposed = exposed_here(n, wr_view(&present));
-	if (!x->exposed)
+	q->exposed = exposed_here(n, wr_view(&present));
+	if (!q->exposed)
 		return fail(ERR_NOMEM);
-	x->absent_obey = node_exposure_absent_obey(n);
-	x->number = rng_u64(&n->rng) | 1;
+	q->log = log_current(n->log);
+	q->writer = log_life(n->log);
+	q->absent_obey = node_exposure_absent_obey(n);
+	q->number = rng_u64(&n->rng) | 1;
 	thinning_wire_encode(&body, &(struct thinning_wire){.kind = THINNING_QUESTION,
-							    .number = x->number,
-							    .vector = x->notices,
+							    .number = q->number,
+							    .vector = q->notices,
 							    .present = wr_view(&present)});
 	for (uint32_t k = 0; !e && k < spread_count(n->spread); k++)
 		if (is_asked(spread_at(n->spread, k)))
@@ -223,23 +244,23 @@ enum err node_exposure_ask(struct node *n, const struct vector *notices)
 
 static enum err take_answer(struct node *n, const struct peer *from, const struct thinning_wire *m)
 {
-	struct node_exposure *x = n->exposure;
-	struct witness *witness = find_witness(x, &from->device);
+	struct question *q = &n->exposure->question;
+	struct witness *witness = find_witness(q, &from->device);
 
-	if (!x->number) /* No question is open. */
+	if (!q->number) /* No question is open. */
 		return ERR_OK;
-	if (m->number != x->number) /* It answers an earlier question. */
+	if (m->number != q->number) /* It answers an earlier question. */
 		return ERR_OK;
 	if (!witness) /* The sender was not asked. */
 		return ERR_OK;
 	if (witness->has_answered)
 		return ERR_OK;
-	const struct vector *exposed = vector_join(x->exposed, m->vector);
+	const struct vector *exposed = vector_join(q->exposed, m->vector);
 
 	if (!exposed)
 		return fail(ERR_NOMEM);
-	vector_unref(x->exposed);
-	x->exposed = exposed;
+	vector_unref(q->exposed);
+	q->exposed = exposed;
 	*witness = (struct witness){from->device, true, m->log, m->writer, m->yielded_ms};
 	return ERR_OK;
 }
@@ -278,52 +299,131 @@ enum err node_exposure_on_message(struct node *n, struct event *ev)
 
 bool node_exposure_is_waiting(const struct node *n)
 {
-	for (uint32_t k = 0; k < n->exposure->count; k++)
-		if (!n->exposure->witnesses[k].has_answered)
+	const struct question *q = &n->exposure->question;
+
+	for (uint32_t k = 0; k < q->count; k++)
+		if (!q->witnesses[k].has_answered)
 			return true;
 	return false;
 }
 
-static bool is_exposed(struct node *n, struct where bundle)
-{
-	if (vector_get(n->exposure->exposed, bundle.inc) >= bundle.seq)
-		return true;
-	/* After a fork, the numbers in an answer may mean other bundles. */
-	return log_tip(n->log, bundle.inc) != bundle.inc;
-}
-
-void node_exposure_describe(struct node *n, const struct lifetime_span *span,
-			    const struct vector *acked, struct early_thinning_facts *ret)
-{
-	const struct node_exposure *x = n->exposure;
-	const struct where first = span->first, last = span->last;
-
-	ret->absent_obey = x->absent_obey;
-	ret->all_answered = x->number && !node_exposure_is_waiting(n);
-	ret->is_author_present =
-		span->writer == log_life(n->log) && first.inc == log_current(n->log);
-	ret->present_acknowledged = vector_get(acked, last.inc) >= last.seq;
-	for (uint32_t k = 0; k < x->count; k++) {
-		const struct witness *w = &x->witnesses[k];
-
-		ret->is_author_present |= w->writer == span->writer && w->log == first.inc;
-		ret->present_acknowledged &=
-			vector_get(stable_known(n->stable, &w->device), last.inc) >= last.seq;
-	}
-	ret->is_exposed = is_exposed(n, first);
-	ret->is_noticed = vector_get(x->notices, last.inc) >= last.seq;
-}
-
 int64_t node_exposure_yielded_ms(const struct node *n, const struct device_id *member)
 {
-	const struct witness *witness = find_witness(n->exposure, member);
+	const struct witness *witness = find_witness(&n->exposure->question, member);
 
 	return witness && witness->has_answered ? witness->yielded_ms : INT64_MAX;
 }
 
+/* ---- clearances ---- */
+
+static enum err load(struct node *n)
+{
+	struct bytes value;
+	const enum err e = kv_get(n->kv, BYTES_OF(clearances_key), &value);
+
+	if (!e)
+		clearances_decode(value, &n->exposure->clearances);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+static enum err store(struct node *n)
+{
+	auto_wr value = {};
+
+	clearances_encode(&value, &n->exposure->clearances);
+	if (value.bad)
+		return fail(ERR_NOMEM);
+	return kv_put(n->kv, BYTES_OF(clearances_key), wr_view(&value));
+}
+
+/* acked is what this device has acknowledged. */
+static struct clearance_facts gather_facts(struct node *n, struct where notice,
+					   const struct vector *acked)
+{
+	const struct question *q = &n->exposure->question;
+	struct clearance_facts facts = {.log = notice.inc,
+					.writer = q->log == notice.inc ? q->writer : 0,
+					.absent_obey = q->absent_obey,
+					.all_answered = !node_exposure_is_waiting(n),
+					.exposed = vector_get(q->exposed, notice.inc),
+					.noticed = notice.seq,
+					.acknowledged = vector_get(acked, notice.inc)};
+
+	for (const struct witness *w = q->witnesses; w < q->witnesses + q->count; w++) {
+		const struct vector *known = stable_known(n->stable, &w->device);
+
+		if (w->log == notice.inc)
+			facts.writer = w->writer;
+		facts.acknowledged = MIN(facts.acknowledged, vector_get(known, notice.inc));
+	}
+	return facts;
+}
+
+/* Return true if the last question would clear more, once this device has acknowledged all. */
+static bool may_clear_more(struct node *n)
+{
+	const struct vector *notices = n->exposure->question.notices;
+
+	for (uint32_t k = 0; notices && k < notices->count; k++) {
+		const struct clearance_facts facts = gather_facts(n, notices->at[k], notices);
+		struct clearance c;
+
+		if (clearances_decide(&facts, &c) == CLEARANCE_GIVEN &&
+		    !clearances_include(&n->exposure->clearances, &c))
+			return true;
+	}
+	return false;
+}
+
+/* Acknowledgements may come after the answers, so the clearances of a question grow. */
+static enum err add_clearances(struct node *n)
+{
+	const struct vector *notices = n->exposure->question.notices;
+	bool has_changed = false;
+
+	if (!n->exposure->question.number || !may_clear_more(n))
+		return ERR_OK;
+	const struct vector *acked = n->up->acked(n);
+
+	for (uint32_t k = 0; k < notices->count; k++) {
+		const struct clearance_facts facts = gather_facts(n, notices->at[k], acked);
+		struct clearance c;
+
+		if (clearances_decide(&facts, &c) == CLEARANCE_GIVEN)
+			has_changed |= clearances_add(&n->exposure->clearances, &c);
+	}
+	vector_unref(acked);
+	return has_changed ? store(n) : ERR_OK;
+}
+
+bool node_exposure_is_cleared(struct node *n, const struct lifetime_span *span)
+{
+	assert(span->has_one_writer);
+	if (log_tip(n->log, span->first.inc) != span->first.inc) /* I3: the log has forked. */
+		return false;
+	return clearances_cover(&n->exposure->clearances, span->writer, span->first, span->last);
+}
+
+static void note_step(struct node *n, const struct event *ev)
+{
+	note_sessions(n, ev);
+	if (ev->kind != EV_HISTORY && ev->kind != EV_ACK && ev->kind != EV_TICK)
+		return;
+	if (add_clearances(n))
+		n->step.acts->bad = true;
+}
+
+static enum err rebuilt(struct node *n) /* I3 */
+{
+	forget_question(n);
+	if (!n->exposure->clearances.count)
+		return ERR_OK;
+	n->exposure->clearances.count = 0;
+	return store(n);
+}
+
 const struct part node_exposure_part = {
-	PART_STATE(exposure),
-	.fini = fini,
+	PART_STATE(exposure),           .fini = fini, .load = load, .rebuilt = rebuilt,
 	.roster_grew = forget_question, /* I2 */
 	.note_step = note_step,
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * node_notices.h - warn a returning device of versions that a full keeper has thinned without it
+ * node_notices.h - warn a returning device of versions that a keeper may thin without it
  *
  * A device that catches up shows each version until the bundle with its end arrives.  If the
  * session breaks in between, its user could edit or rename a version whose blocks are gone.  A

@@ -9,6 +9,10 @@
  * The first survey assumes the best answers (node_exposure.h), and finds the notices that they
  * need. If the second one falls short, it all begins again after a pause that doubles.
  *
+ * A restart would make the members forget their answers before the disk is full.  While a member is
+ * away, a keeper whose store grows quickly therefore also surveys and asks *ahead*.  It stays IDLE,
+ * and only gains clearances (retention/clearances.h).
+ *
  * I1  a version is marked only by a survey that has used the answers
  * I2  after marking, nothing more is marked until the keeper has continued, or for SETTLE_USEC
  *
@@ -22,6 +26,9 @@
 #include "replica/parts/gc/node_exposure.h"
 #include "replica/parts/gc/node_full.h"
 #include "replica/parts/time/node_thin.h"
+#include "replica/retention/cache.h"
+#include "replica/retention/clearances.h"
+#include "replica/retention/early_thinning.h"
 #include "replica/tree/view/thin_marks.h"
 
 constexpr uint64_t ANSWER_USEC = 20 * SECOND_USEC;
@@ -43,19 +50,24 @@ struct node_thin_early {
 	uint64_t settles_usec; /* I2 */
 	uint64_t expects_usec; /* when node_thin_early_expects_space() ends, or 0 */
 	struct dot expiry_cursor;
+	/* Asking ahead: */
+	uint64_t least_stored; /* the store's smallest size since it last caused a survey */
+	uint64_t rested_usec; /* the earliest time of the next such survey */
+	bool surveys_ahead; /* the next survey is one */
+	const struct vector *ahead; /* the notices of a question that is due, or NULL; owned */
 	/* Of the last survey: */
 	struct early_survey survey;
 	bool uses_answers, has_prospects;
-	bool absent_obey; /* without answers */
+	bool absent_obey;
 	const struct vector *notices; /* without answers: those that it needs; owned */
-	const struct vector *acked; /* by this device, when it began; owned */
+	uint64_t uncleared_bytes; /* without answers: the size of the versions that need them */
 	uint32_t planned, marked; /* of its candidates */
 	struct history_costs *losses; /* in MARKS and COUNTS */
 };
 
 static bool init(struct node *n)
 {
-	n->thin_early->round_usec = UINT64_MAX;
+	n->thin_early->round_usec = n->thin_early->least_stored = UINT64_MAX;
 	return true;
 }
 
@@ -63,8 +75,8 @@ static void forget_survey(struct node_thin_early *t)
 {
 	early_thinning_clear(&t->survey);
 	vector_unref(t->notices);
-	vector_unref(t->acked);
-	t->notices = t->acked = nullptr;
+	t->notices = nullptr;
+	t->uncleared_bytes = 0;
 	t->planned = t->marked = 0;
 }
 
@@ -78,7 +90,24 @@ static void become_idle(struct node *n)
 	t->state = IDLE;
 }
 
+static void forget_question_ahead(struct node_thin_early *t)
+{
+	vector_unref(t->ahead);
+	t->ahead = nullptr;
+}
+
+static void fini(struct node *n)
+{
+	become_idle(n);
+	forget_question_ahead(n->thin_early);
+}
+
 /* ---- surveys ---- */
+
+static uint32_t min_bytes(const struct node *n)
+{
+	return n->config.thin_early_bytes ? n->config.thin_early_bytes : EARLY_THINNING_MIN_BYTES;
+}
 
 static bool may_be_yielded(struct node *n, const struct history_version *version, uint64_t end_t)
 {
@@ -92,13 +121,6 @@ static bool may_be_yielded(struct node *n, const struct history_version *version
 	if (!n->thin_early->uses_answers)
 		return !node_exposure_would_ask(n, &ender);
 	return ended_ms <= node_exposure_yielded_ms(n, &ender);
-}
-
-static void assume_best_answers(const struct node_thin_early *t, struct early_thinning_facts *ret)
-{
-	ret->absent_obey = t->absent_obey;
-	ret->all_answered = ret->is_author_present = true;
-	ret->present_acknowledged = ret->is_noticed = true;
 }
 
 /* A notice that cannot be added only keeps its versions. */
@@ -117,46 +139,134 @@ static void need_notice(struct node_thin_early *t, struct where until)
 	t->notices = more;
 }
 
+/* The last versions of a file are exempt, but only until the next saves, so they count too. */
+static bool needs_clearance(struct node *n, const struct history_version *version,
+			    const struct lifetime_span *span)
+{
+	if (span->is_stable)
+		return false;
+	if (!span->has_one_writer) /* It cannot get one. */
+		return false;
+	if (node_exposure_is_cleared(n, span))
+		return false;
+	return version->end == HISTORY_REPLACED || thin_was_saved_over(n->view, version->inode);
+}
+
 static bool judge(void *node, const struct history_version *version,
 		  const struct inode_row *removed, const struct lifetime *lifetime,
 		  struct early_candidate *ret)
 {
 	struct node *n = node;
 	struct node_thin_early *t = n->thin_early;
-	const uint32_t min_bytes =
-		n->config.thin_early_bytes ? n->config.thin_early_bytes : EARLY_THINNING_MIN_BYTES;
 	struct lifetime_span span;
 
-	if (manifest_size(version->h.content) < min_bytes ||
+	if (manifest_size(version->h.content) < min_bytes(n) ||
 	    !lifetime_may_thin(lifetime, version, removed, &span))
 		return false;
 	*ret = (struct early_candidate){.inode = version->inode, .version = version->h.o.dot};
 	struct early_thinning_facts facts = {
 		.outlook = thin_outlook(n->view, version, lifetime->wall_ms, &ret->end_t),
 		.is_stable = span.is_stable,
-		.has_one_writer = span.has_one_writer};
+		.has_one_writer = span.has_one_writer,
+		.absent_obey = t->absent_obey,
+		.is_cleared = true};
 
 	facts.may_be_yielded = may_be_yielded(n, version, ret->end_t);
-	if (t->uses_answers)
-		node_exposure_describe(n, &span, t->acked, &facts);
-	else
-		assume_best_answers(t, &facts);
+	if (t->uses_answers) {
+		facts.is_cleared = span.has_one_writer && node_exposure_is_cleared(n, &span);
+	} else if (t->absent_obey && needs_clearance(n, version, &span)) {
+		need_notice(t, span.last);
+		t->uncleared_bytes += manifest_size(version->h.content);
+	}
 	if (early_thinning_judge(&facts) != THIN_EARLY_GOES)
 		return false;
-	if (!t->uses_answers && !span.is_stable)
-		need_notice(t, span.last);
 	ret->tier = facts.outlook == THIN_GOES_HOURLY ? EARLY_TIER_HOURLY : EARLY_TIER_FIRST;
 	return true;
 }
 
-static bool may_survey(struct node *n)
+static bool may_thin(struct node *n)
 {
 	if (!n->config.keep_ms) /* All history is kept for ever. */
 		return false;
-	if (node_has_old_member(n)) /* STORED(0.1.0): it would restore a thinned version. */
-		return false;
-	return node_full_is_short(n);
+	return !node_has_old_member(n); /* STORED(0.1.0): it would restore a thinned version. */
 }
+
+static bool may_survey(struct node *n)
+{
+	return may_thin(n) && node_full_is_short(n);
+}
+
+/* ---- asking ahead ---- */
+
+/* Return how much more this keeper can store.  It stops when the largest block would not fit. */
+static uint64_t room_until_stop(const struct node *n)
+{
+	const uint64_t room = cache_keeper_room(n->up->limits(n));
+
+	return room - MIN(room, CACHE_BLOCK_BYTES);
+}
+
+static bool may_ask_ahead(struct node *n)
+{
+	const struct cache *limits = n->up->limits(n);
+
+	if (!limits->is_keeper)
+		return false;
+	if (limits->policy.backlog) /* Its contents are in a bucket. */
+		return false;
+	if (!may_thin(n))
+		return false;
+	if (!node_exposure_has_absent(n)) /* The versions become stable. */
+		return false;
+	return node_exposure_absent_obey(n);
+}
+
+static void note_growth(struct node *n)
+{
+	struct node_thin_early *t = n->thin_early;
+	const uint64_t stored = n->up->limits(n)->policy.usage.stored;
+
+	t->least_stored = MIN(t->least_stored, stored);
+	if (stored - t->least_stored < min_bytes(n))
+		return;
+	if (!clearances_are_due(stored - t->least_stored, room_until_stop(n)))
+		return;
+	if (!may_ask_ahead(n))
+		return;
+	t->least_stored = stored;
+	t->surveys_ahead = true;
+	t->round_usec = MIN(t->round_usec, MAX(n->now, t->rested_usec));
+}
+
+static void review_ahead(struct node *n, const struct thin_early_round *round)
+{
+	struct node_thin_early *t = n->thin_early;
+
+	if (!t->surveys_ahead)
+		return;
+	t->rested_usec = n->now + MAX(round->rest_usec, SECOND_USEC);
+	if (!round->has_surveyed || t->uses_answers) { /* It was another round. */
+		t->round_usec = MIN(t->round_usec, t->rested_usec);
+		return;
+	}
+	t->surveys_ahead = false;
+	forget_question_ahead(t);
+	if (clearances_are_due(t->uncleared_bytes, room_until_stop(n)))
+		t->ahead = vector_ref(t->notices);
+}
+
+static enum err ask_ahead(struct node *n)
+{
+	struct node_thin_early *t = n->thin_early;
+	/* In the other states, an attempt needs the answers to its own question. */
+	const bool asks = t->ahead && t->state == IDLE && n->may_journal;
+	const enum err e = asks ? node_exposure_ask(n, t->ahead) : ERR_OK;
+
+	forget_question_ahead(t);
+	return e;
+}
+
+/* ---- rounds ---- */
 
 uint64_t node_thin_early_round_due(const struct node *n)
 {
@@ -177,12 +287,11 @@ void node_thin_early_prepare(struct node *n, struct collect_config *config)
 	config->early = nullptr;
 	if (t->state != IDLE && t->state != ANSWERED)
 		return;
-	if (!may_survey(n))
+	if (!may_survey(n) && !t->surveys_ahead)
 		return;
 	forget_survey(t);
 	t->uses_answers = t->state == ANSWERED;
 	t->absent_obey = node_exposure_absent_obey(n);
-	t->acked = n->up->acked(n);
 	config->early = &t->survey;
 	config->judge_early = judge;
 }
@@ -267,6 +376,7 @@ void node_thin_early_review(struct node *n, const struct thin_early_round *round
 	expire_marks(n, round->cutoff_ms);
 	if (t->state != IDLE && t->state != ANSWERED)
 		return;
+	review_ahead(n, round);
 	if (round->has_surveyed)
 		t->has_prospects = t->survey.count > 0;
 	if (!round->needed || !may_survey(n)) {
@@ -390,6 +500,8 @@ static uint64_t deadline(const struct node *n)
 {
 	const uint64_t expects_usec = n->thin_early->expects_usec;
 
+	if (n->thin_early->ahead)
+		return 0;
 	return MIN(state_deadline(n), expects_usec ? expects_usec : UINT64_MAX);
 }
 
@@ -421,8 +533,10 @@ static enum err tick(struct node *n)
 {
 	if (n->thin_early->expects_usec <= n->now)
 		n->thin_early->expects_usec = 0;
-	if (state_deadline(n) > n->now)
-		return ERR_OK;
+	const enum err asked = ask_ahead(n);
+
+	if (asked || state_deadline(n) > n->now)
+		return asked;
 	/* Notices and marks need the journal.  A round that finds the disk still full starts again.
 	 */
 	const enum err e = n->may_journal ? advance(n) : ERR_OK;
@@ -448,6 +562,7 @@ static void give_up(struct node *n)
 static enum err rebuilt(struct node *n)
 {
 	give_up(n);
+	forget_question_ahead(n->thin_early);
 	return ERR_OK;
 }
 
@@ -455,7 +570,10 @@ static void note_step(struct node *n, const struct event *ev)
 {
 	struct node_thin_early *t = n->thin_early;
 
-	if (ev->kind != EV_POLICY || node_full_is_short(n))
+	if (ev->kind != EV_POLICY)
+		return;
+	note_growth(n);
+	if (node_full_is_short(n))
 		return;
 	t->settles_usec = t->pause_usec = t->paused_until_usec = 0; /* I2 */
 	t->expects_usec = 0;
@@ -465,7 +583,7 @@ static void note_step(struct node *n, const struct event *ev)
 }
 
 const struct part node_thin_early_part = {
-	PART_STATE(thin_early), .init = init,           .fini = become_idle,
+	PART_STATE(thin_early), .init = init,           .fini = fini,
 	.rebuilt = rebuilt,     .roster_grew = give_up, .note_step = note_step,
 	.deadline = deadline,   .tick = tick,           .full_tick = tick,
 };

@@ -9,13 +9,8 @@
 /* cmocka wants the above first */
 #include <cmocka.h>
 
-static const struct early_thinning_facts unseen = {.outlook = THIN_GOES,
-						   .has_one_writer = true,
-						   .absent_obey = true,
-						   .all_answered = true,
-						   .is_author_present = true,
-						   .present_acknowledged = true,
-						   .is_noticed = true};
+static const struct early_thinning_facts unseen = {
+	.outlook = THIN_GOES, .has_one_writer = true, .absent_obey = true, .is_cleared = true};
 
 #define FACT(name) offsetof(struct early_thinning_facts, name)
 
@@ -27,11 +22,7 @@ static const struct {
 	{FACT(may_be_yielded), THIN_EARLY_LAST_COPY, THIN_EARLY_LAST_COPY},
 	{FACT(has_one_writer), THIN_EARLY_SEVERAL_WRITERS, THIN_EARLY_GOES},
 	{FACT(absent_obey), THIN_EARLY_OLD_MEMBER, THIN_EARLY_GOES},
-	{FACT(all_answered), THIN_EARLY_SILENT_MEMBER, THIN_EARLY_GOES},
-	{FACT(is_author_present), THIN_EARLY_AUTHOR_ABSENT, THIN_EARLY_GOES},
-	{FACT(present_acknowledged), THIN_EARLY_UNACKNOWLEDGED, THIN_EARLY_GOES},
-	{FACT(is_exposed), THIN_EARLY_EXPOSED, THIN_EARLY_GOES},
-	{FACT(is_noticed), THIN_EARLY_UNNOTICED, THIN_EARLY_GOES},
+	{FACT(is_cleared), THIN_EARLY_UNCLEARED, THIN_EARLY_GOES},
 };
 
 static void test_each_doubt_keeps_a_version(void **)

@@ -6,12 +6,15 @@
 #include "pair.h"
 #include "replica/node_impl.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_exposure.h"
 #include "replica/parts/gc/node_late.h"
 #include "replica/parts/gc/node_thin_early.h"
 #include "replica/parts/replay/node_compact.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/parts/time/node_thin.h"
+#include "replica/retention/cache.h"
 #include "replica/tree/query/past.h"
+#include "replica/tree/view/thin_marks.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
@@ -77,6 +80,14 @@ static void restart(struct side *s)
 	s->config.keep_ms = 30 * DAY_MS;
 	s->config.thin_early_bytes = FILE_BYTES;
 	pair_start(s);
+}
+
+static void restart_with_index(struct side *s)
+{
+	node_free(s->node);
+	s->config.seed[0]++;
+	s->node = pair_replay(s, s->frames_count, s->frames_count, s->kv);
+	OK(pair_step(s, &(struct event){.kind = EV_START}));
 }
 
 static void keep(struct side *s)
@@ -350,6 +361,145 @@ static void test_what_may_have_reached_an_absent_member_stays(void **)
 	}
 }
 
+/* Let the NAS measure a disk that has all saves, and this much room. */
+static void measure(uint64_t room)
+{
+	const struct cache_usage usage = {.stored = saves * (uint64_t)FILE_BYTES,
+					  .available = KEEP_FREE + room};
+
+	OK(pair_step(nas,
+		     &(struct event){.kind = EV_POLICY,
+				     .policy.cache = {.keep_free = KEEP_FREE, .usage = usage}}));
+}
+
+static void save_and_measure(enum way way, uint32_t count, uint64_t room)
+{
+	for (; count > 0; count--) {
+		save(way, 1);
+		measure(room);
+		pass(2000);
+	}
+}
+
+enum interruption { NAS_RESTARTS, WORKSTATION_RESTARTS, LINE_BREAKS, LAPTOP_VISITS, INTERRUPTIONS };
+
+static uint64_t interrupt(uint64_t session, enum interruption how)
+{
+	if (how == LAPTOP_VISITS) { /* It does not acknowledge. */
+		pair_disconnect(&p, connect_with(workstation, laptop, FEATURES_ANNOUNCED));
+		return session;
+	}
+	pair_disconnect(&p, session);
+	if (how != LINE_BREAKS)
+		restart_with_index(how == NAS_RESTARTS ? nas : workstation);
+	return connect_with(nas, workstation, FEATURES_ANNOUNCED);
+}
+
+constexpr uint64_t SMALL_ROOM = CACHE_BLOCK_BYTES + 12 * FILE_BYTES;
+
+static void test_an_interruption_keeps_only_the_version_that_was_current(void **)
+{
+	for (int k = 0; k < INTERRUPTIONS * WAYS; k++) {
+		const enum way way = k % WAYS;
+		uint64_t session = begin(FEATURES_ANNOUNCED);
+
+		for (int run = 0; run < 2; run++) {
+			save_and_measure(way, 4, SMALL_ROOM);
+			session = interrupt(session, k / WAYS);
+		}
+		set_free_space(nas, ROOMY);
+		save(way, 13);
+		fill_nas(8, 0);
+		expect(nas, "...#...#..###########");
+		end();
+	}
+}
+
+/* After a rebuild, the bundles of a log may have other numbers. */
+static void test_a_rebuild_ends_the_clearances(void **)
+{
+	const uint64_t session = begin(FEATURES_ANNOUNCED);
+
+	save_and_measure(IN_PLACE, 4, SMALL_ROOM);
+	OK(node_exposure_part.rebuilt(nas->node));
+	(void)interrupt(session, NAS_RESTARTS);
+	save(IN_PLACE, 13);
+	fill_nas(1, 10 * MINUTE_MS);
+	expect(nas, "####..###########");
+	end();
+}
+
+static void test_a_version_that_a_present_member_has_open_is_not_cleared(void **)
+{
+	const uint64_t session = begin(FEATURES_ANNOUNCED);
+	struct event open = {.kind = EV_OPEN, .open.write = true};
+	struct side *const desktop = pair_add(&p, "desktop");
+	struct shown entry;
+
+	pair_let_in(nas, desktop, ROLE_WRITER);
+	pair_unlink(&p);
+	pair_disconnect(&p, session);
+	(void)connect_with(nas, workstation, FEATURES_ANNOUNCED);
+	const uint64_t visit = connect_with(nas, desktop, FEATURES_ANNOUNCED);
+
+	save_and_measure(IN_PLACE, 3, SMALL_ROOM);
+	OK(pair_lookup(desktop, "last", &entry));
+	open.open.inode = entry.id;
+	OK(pair_step(desktop, &open));
+	save_and_measure(IN_PLACE, 3, SMALL_ROOM);
+	pair_disconnect(&p, visit);
+	set_free_space(nas, ROOMY);
+	save(IN_PLACE, 12);
+	fill_nas(2, 10 * MINUTE_MS);
+	expect(nas, "..####.###########");
+	end();
+}
+
+static void test_an_acknowledgement_without_an_answer_clears_nothing(void **)
+{
+	struct thin_notice notice;
+	const uint64_t session = begin(FEATURES_ANNOUNCED);
+
+	measure(SMALL_ROOM);
+	save_on(nas, IN_PLACE, 4);
+	pair_disconnect(&p, connect_with(workstation, laptop, FEATURES_ANNOUNCED));
+	pass(MINUTE_MS);
+	measure(SMALL_ROOM);
+	for (int k = 0; k < 10000 && !node_exposure_is_waiting(nas->node); k++)
+		pair_wait(&p, 1000);
+	assert_int_equal(thin_marks_list_notices(nas->node->view, &notice, 1), 1);
+	pair_forget(&p); /* The question is lost. */
+	(void)interrupt(session, NAS_RESTARTS);
+	save_on(nas, IN_PLACE, 13);
+	fill_nas(1, 10 * MINUTE_MS);
+	expect(nas, "####..###########");
+	end();
+}
+
+static void test_notices_are_sent_ahead_only_for_history_that_threatens_the_disk(void **)
+{
+	enum { SMALL_DISK, LARGE_DISK, NEW_FILES, DELETED_FILES, NOBODY_AWAY, CASES };
+
+	for (int how = 0; how < CASES; how++) {
+		const uint64_t room =
+			how == LARGE_DISK ? ROOMY : CACHE_BLOCK_BYTES + 32 * FILE_BYTES;
+		struct thin_notice notice;
+
+		(void)begin(how == NOBODY_AWAY ? 0 : FEATURES_ANNOUNCED);
+		save(BY_RENAME, 1); /* One replaced version is too little. */
+		for (char name[] = "a"; name[0] < 'i'; name[0]++) {
+			save_and_measure(BY_RENAME, 1, room);
+			if (how == NEW_FILES)
+				OK(pair_rename(workstation, "last", name));
+			if (how == DELETED_FILES)
+				OK(pair_unlink_name(workstation, "last"));
+		}
+		assert_int_equal(thin_marks_list_notices(workstation->node->view, &notice, 1),
+				 how == SMALL_DISK);
+		end();
+	}
+}
+
 static void test_nothing_goes_past_an_old_or_silent_member(void **)
 {
 	enum { OLD_LAPTOP, OLD_AUTHOR, SILENT_LAPTOP, LAPTOP_AT_AUTHOR, CASES };
@@ -553,6 +703,12 @@ int main(void)
 		cmocka_unit_test(test_the_last_version_of_an_hour_goes_last_and_midnight_stays),
 		cmocka_unit_test(test_deletions_and_overwrites_of_another_device_stay),
 		cmocka_unit_test(test_what_may_have_reached_an_absent_member_stays),
+		cmocka_unit_test(test_an_interruption_keeps_only_the_version_that_was_current),
+		cmocka_unit_test(test_an_acknowledgement_without_an_answer_clears_nothing),
+		cmocka_unit_test(test_a_rebuild_ends_the_clearances),
+		cmocka_unit_test(test_a_version_that_a_present_member_has_open_is_not_cleared),
+		cmocka_unit_test(
+			test_notices_are_sent_ahead_only_for_history_that_threatens_the_disk),
 		cmocka_unit_test(test_nothing_goes_past_an_old_or_silent_member),
 		cmocka_unit_test(test_a_returning_member_changes_no_thinned_version),
 		cmocka_unit_test(test_a_false_notice_ends_with_a_later_acknowledgement),
