@@ -7,9 +7,10 @@
  * (replica/content/early.h), and removes the segment, whose pages the kernel has not written yet.
  * files_data_drop() has the order that makes this safe in a power failure.
  *
- * From the second window on, a follower does the ingestion beside the writer
- * (store/early_thread.h).  The writer then only waits for its result.  If there is none, the writer
- * ingests the window itself, so the windows end at the same places with and without a follower.
+ * From the second window on, another thread, the follower (store/early_thread.h), ingests the data
+ * while it is written.  At the end of a window, the writer's thread waits for the follower's
+ * result.  If the follower has no result, the writer's thread ingests the window itself, so the
+ * windows end at the same places with and without a follower.
  *
  * I1  a segment is dropped only if no draft needs it, and no write to it still awaits its step
  */

@@ -82,7 +82,13 @@ static bool fills_file(const struct file *f)
 /* Return the number of a file's running follower, or 0. */
 static uint64_t follower_of(const struct content *c, const struct file *f)
 {
-	return f && f->import.until_usec && f->import.no == c->early.follower ? f->import.no : 0;
+	if (!f)
+		return 0;
+	if (!f->import.until_usec) /* The file is not being ingested. */
+		return 0;
+	if (f->import.no != c->early.follower) /* Its ingestion is not the follower's. */
+		return 0;
+	return f->import.no;
 }
 
 static struct early_draft describe_draft(struct content *c, const struct file *f)

@@ -285,7 +285,11 @@ static bool is_change_by_user(enum event_kind kind)
 {
 	if (kind >= EV_MAKE && kind <= EV_RESTORE) /* the operations on the tree */
 		return true;
-	return kind == EV_WRITE || kind == EV_TRUNCATE || kind == EV_ZERO || kind == EV_COPY;
+	if (kind == EV_WRITE || kind == EV_COPY) /* New contents are stored. */
+		return true;
+	if (kind == EV_TRUNCATE || kind == EV_ZERO) /* Contents are removed, or a hole is added. */
+		return true;
+	return false;
 }
 
 static void hold_back_stamps(struct node *n)
