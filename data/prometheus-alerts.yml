@@ -27,7 +27,7 @@ groups:
           < peerfs_folder_copies_wanted
         for: 1h
         annotations:
-          summary: "Too few keepers have all of {{ $labels.folder }}. Run: peerfs status"
+          summary: "Too few full copies have all of {{ $labels.folder }}. Run: peerfs status"
       - alert: PeerfsDiskFilling
         expr: peerfs_store_free_bytes < 1e9
         for: 15m

@@ -7,8 +7,8 @@ services:
     build:
       context: ..
       dockerfile: packaging/Containerfile
-    hostname: nas # the name that the other members see
-    network_mode: host # so that members on the local network find each other
+    hostname: nas # the name that the other computers see
+    network_mode: host # so that computers on the local network find each other
     volumes:
       - data:/data
     secrets:

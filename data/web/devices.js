@@ -113,7 +113,7 @@ function folderRow(overview, member) {
   };
 }
 
-const offerRow = (folder) => ({ key: folder.name, cells: [name(folder.name), "", muted("Offered, and not accepted yet"), ""] });
+const offerRow = (folder) => ({ key: folder.name, cells: [name(folder.name), "", muted("Invited, and not accepted yet"), ""] });
 
 const removalButtons = (overview, computer) => computer.members.some((member) => canManage(overview, member)) && [
   button("No longer used", () => retire(overview, computer.device),
@@ -153,14 +153,14 @@ function ownSetting(overview, computer) {
   const own = answer.printed.computers.find(({ device }) => device === computer.device);
   const parameters = (word) => ({ device: hex(computer.device), answer: hex(word) });
   if (own) {
-    return setting("One of your own computers", `Your new folders are offered to it as ${own.role}.`,
+    return setting("One of your own computers", `It is invited to your new folders as ${own.role}.`,
       button("It is not mine", () => act(["Stop treating ", name(computer.name), " as your own"], "own_set", parameters("no"))));
   }
-  if (servesPrivateFolder(overview, computer)) return setting("Your server", "Your new private folders are offered to it, encrypted.");
-  return setting("Not one of your own computers", "Your new folders are offered to it only if you share them.",
+  if (servesPrivateFolder(overview, computer)) return setting("Your server", "It is invited to store your new folders, encrypted, unless you share them with other people.");
+  return setting("Not one of your own computers", "It gets your new folders only if you share them.",
     button("It is mine", () => confirmAct({
       label: ["Treat ", name(computer.name), " as your own computer"],
-      effect: "Your new folders are then offered to it, and this computer can be set to accept its offers without asking.",
+      effect: "It is then invited to your new folders, and this computer can be set to accept its invitations without asking.",
       verb: "Yes, it is mine",
     }, "own_set", parameters("yes"))));
 }

@@ -14,7 +14,7 @@ const runJob = async (...job) => (await import("./questions.js")).runJob(...job)
 // The guest's folder names the share, because two guests can have one name.
 const target = (share) => ({ device: hex(share.shared_as), folder: hex(share.shared_as) });
 
-const textOf = ({ text }) => text.replace(/; no delay$/, "; no change is waiting to be exchanged");
+const textOf = ({ text }) => text.replace(/; no delay$/, "; no change is waiting to cross");
 
 const canManage = (overview, folder) => administered(overview).some((one) => one.name === folder);
 
@@ -39,8 +39,8 @@ const retire = (share) => confirmJob(`End the work of ${share.guest}`,
   "End it", "retire", target(share));
 
 const promote = (share) => confirmJob(`Make ${share.guest} a member`,
-  `The guest is offered the whole folder ${share.folder}, with its history, repositories and .env files.`,
-  "Send the offer", "promote", { person: hex(share.guest), folder: hex(share.folder) });
+  `The guest is invited to the whole folder ${share.folder}, with its history, repositories and .env files.`,
+  "Send the invitation", "promote", { person: hex(share.guest), folder: hex(share.folder) });
 
 function controls(share) {
   const isOpen = !share.revoked && share.state !== "lost";

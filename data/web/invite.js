@@ -50,8 +50,8 @@ export function offerButton(overview, computer) {
     const offer = () => runJob(`Share folders with ${computer.name}`, "offer", { device: hex(computer.device), folder: [...chosen].map(hex) });
     openDialog(title, () => [
       folderChoices(folders, chosen, "folders"),
-      el("p", { class: "muted" }, "It gets an offer, which waits until it is accepted there."),
-      el("div", { class: "buttons end" }, button("Send the offer", offer, { class: "primary", disabled: !chosen.size })),
+      el("p", { class: "muted" }, "It gets an invitation, which waits until it is accepted there."),
+      el("div", { class: "buttons end" }, button("Send the invitation", offer, { class: "primary", disabled: !chosen.size })),
     ]);
   }
   // A revocation in any folder ends all offers to a computer.

@@ -83,7 +83,7 @@ function openLocal(path, entry) {
   ];
   openDialog(name(title), () => [
     entry.sealed
-      ? el("p", {}, "This file is personal. The members store a sealed copy of each save, but other people cannot open it. ",
+      ? el("p", {}, "This file is personal. The other computers store a sealed copy of each save, but other people cannot open it. ",
         el("code", {}, "peerfs why"), " names the computers and papers that can.")
       : el("p", {}, `This is only on this computer. It has no second copy${entry.sealed === undefined ? " and no history" : ""}.`),
     el("p", {}, "Reason: ", reasonOf(entry), entry.rule_file && ` in ${entry.rule_file}`, "."),

@@ -22,10 +22,10 @@ const SUCCESS = {
   join: "This computer has joined.",
   recover: "Your folders are back on this computer.",
   pair: "The other computer has been admitted.",
-  offer: "The offer has been sent.",
+  offer: "The invitation has been sent.",
   keep: "This computer keeps a full copy.",
   evict_unused: "The space is free.",
-  owner_print: "The folder has its own owner key.",
+  owner_print: "The folder has its own recovery paper.",
   paper: "The new recovery paper is in use.",
   leave: "This computer has left the folder.",
 };

@@ -62,7 +62,7 @@ function sharedCopiesOf(entry) {
 export function copiesOf(entry) {
   const copies = sharedCopiesOf(entry);
   if (!entry.has_local) return copies;
-  return copies ? [copies, el("span", { class: "muted wraps" }, ", except local files")] : badge("has local files", "warning");
+  return copies ? [copies, el("span", { class: "muted wraps" }, ", except files that stay on this computer")] : badge("has files that stay here", "warning");
 }
 
 // Return true unless "peerfs evict" would refuse every file.

@@ -197,7 +197,7 @@ export function openKeyReplacement({ name, paper }) {
     if (!result) return loading();
     return errorsOf(result)?.map(failure) ?? [
       el("p", {}, "Print it now, because it is shown only once."),
-      el("p", {}, "Then choose “Trust that owner key” in the overview of every other computer, and remove any computer that you do not know."),
+      el("p", {}, "Then choose “Trust that recovery paper” in the overview of every other computer, and remove any computer that you do not know."),
       buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary", "data-focus": true })),
       paperView(result.output),
     ];

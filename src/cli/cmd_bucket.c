@@ -43,7 +43,7 @@ const struct command cmd_bucket_commands[] = {
 	{
 		.name = "bucket set",
 		.arguments = "FOLDER s3://BUCKET/PREFIX",
-		.summary = "Store a keeper's or helper's contents in an S3 bucket",
+		.summary = "Store a full copy or a helper's contents in an S3 bucket",
 		.details =
 			"The contents are encrypted, and move in the background. The local disk "
 			"becomes a cache of cache_size.\n"
@@ -67,7 +67,7 @@ const struct command cmd_bucket_commands[] = {
 		.arguments = "[FOLDER]",
 		.summary = "Wait until everything is in the bucket",
 		.details = "This covers all contents and changes that this computer has, and the "
-			   "files that it is still fetching as a keeper.",
+			   "files that it is still fetching for its full copy.",
 		.example = "peerfs bucket wait docs --timeout 1h",
 		.options = wait_options,
 		.run = run_wait,

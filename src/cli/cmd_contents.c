@@ -86,7 +86,7 @@ static const struct command_option keep_options[] = {
 
 static const struct command_option wait_options[] = {
 	{"ready", NULL, "Wait until you can close the lid: nothing is left to send or fetch"},
-	{"pushed", NULL, "Wait until another member has this computer's changes"},
+	{"pushed", NULL, "Wait until another computer has this computer's changes"},
 	{"pulled", NULL,
 	 "Wait until this computer has the others' changes, and all that it pins or keeps"},
 	{"copies", "N", "Wait until N other full copies have the contents on disk"},

@@ -220,7 +220,7 @@ static const struct command_option serve_options[] = {
 	{"file", "FILE", "Join the folder of the invitation in FILE, and keep a full copy"},
 	{"at", "HOST[:PORT]", "The address of the inviting computer or of a helper"},
 	{"keep-offers", NULL,
-	 "Also keep the new folders that your own computers offer. The inviting computer is one."},
+	 "Also keep the new folders of your own computers. The inviting computer is one."},
 	{"check", NULL, "Only check that the daemon has folders, and that none has an error"},
 	{0},
 };

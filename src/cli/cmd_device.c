@@ -93,7 +93,7 @@ static enum exits run_passphrase(const struct call *call)
 }
 
 static const struct command_option init_options[] = {
-	{"name", "NAME", "The name that other members see (default: the host name)"},
+	{"name", "NAME", "The name that other computers see (default: the host name)"},
 	{"listen", "ADDRESS:PORT", "Where to accept connections"},
 	{0},
 };
@@ -115,9 +115,9 @@ const struct command cmd_device_commands[] = {
 	{
 		.name = "rename",
 		.arguments = "NAME",
-		.summary = "Change the name that other members see for this computer",
-		.details = "The name applies to all folders. Conflict copies, and members that run "
-			   "an older version, keep the name under which this computer joined.",
+		.summary = "Change the name that other computers see for this computer",
+		.details = "The name applies to all folders. Conflict copies, and computers that "
+			   "run an older version, keep the name under which this computer joined.",
 		.example = "peerfs rename work-laptop",
 		.run = run_rename,
 	},
@@ -125,10 +125,9 @@ const struct command cmd_device_commands[] = {
 		.name = "own",
 		.arguments = "[DEVICE] [yes|no]",
 		.summary = "List your own computers, or say whether a computer is yours",
-		.details =
-			"New folders are offered to your own computers, and a NAS can keep theirs "
-			"by itself. Pairing records them. Use this command for computers that "
-			"were paired in another way.",
+		.details = "Your own computers are invited to your new folders, and a NAS can keep "
+			   "theirs by itself. Pairing records them. Use this command for computers "
+			   "that were paired in another way.",
 		.example = "peerfs own nas yes",
 		.options = own_options,
 		.run = run_own,

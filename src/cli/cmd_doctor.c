@@ -34,7 +34,7 @@ const struct command cmd_doctor_commands[] = {
 			   "members, their clocks and the full copies. It changes nothing, and "
 			   "also works when the daemon is not running.\n"
 			   "Exits with 4 if it finds an error or a warning. A note, such as a "
-			   "member that is switched off, does not count.",
+			   "computer that is switched off, does not count.",
 		.example = "peerfs doctor",
 		.options = doctor_options,
 		.accepts_old_daemon = true,

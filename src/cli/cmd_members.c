@@ -495,8 +495,8 @@ static enum exits run_accept(const struct call *call)
 
 	if (names_only_an_offer(call->args[0]))
 		return client_fail(EXIT_NO_SUCH,
-				   "\"%s\" is an offered folder, not a computer. To accept the "
-				   "offer, run: peerfs join --offer %s",
+				   "\"%s\" is a folder, not a computer. To accept the invitation "
+				   "to it, run: peerfs join --offer %s",
 				   call->args[0], output_quote(call->args[0]));
 	(void)whole_folder_warn(call, 1);
 	return person_name_run(call, &each);
@@ -512,7 +512,7 @@ static enum exits reject_event(const struct call *call, const char *at)
 				   when_refusal(at, now_ms));
 	const enum exits x = ask_about_device(
 		call, "Undo the change of",
-		"This undoes the change that began at that time, on every member.");
+		"This undoes the change that began at that time, on every computer.");
 
 	return x ? x : decide_changes(call, false, json_integer(at_ms));
 }
@@ -528,7 +528,7 @@ static enum exits reject_changes(const struct call *call)
 		x = ask_about_device(call, "Reject the changes of",
 				     saved ? DIAGNOSE_SAVED_EDITS
 					   : "Rejecting undoes the computer's latest mass change, "
-					     "on every member. If its\n"
+					     "on every computer. If its\n"
 					     "changes are held back, all of them are set aside, "
 					     "including later work.");
 	return x ? x : decide_changes(call, false, NULL);
@@ -588,7 +588,7 @@ static enum exits run_peers_add(const struct call *call)
 		x = address_add_peer(address);
 	if (x)
 		return x;
-	output_say("added %s. To see which members are found, run: peerfs peers", address);
+	output_say("added %s. To see which computers are found, run: peerfs peers", address);
 	output_set_text("address", address);
 	return EXIT_DONE;
 }
@@ -602,7 +602,8 @@ static enum exits run_peers_remove(const struct call *call)
 		x = address_remove_peer(&address);
 	if (x)
 		return x;
-	output_say("removed %s from the addresses at which members are looked for", call->args[0]);
+	output_say("removed %s from the addresses at which computers are looked for",
+		   call->args[0]);
 	output_set_text("address", call->args[0]);
 	return EXIT_DONE;
 }
@@ -841,7 +842,7 @@ static const struct command_option recovery_options[] = {
 	{"trust", "ID",
 	 "Trust a new recovery paper, or another owner key of FOLDER, on this computer"},
 	{"restore", NULL, "Join the folders of a recovery paper, and mount them on or in DIR"},
-	{"at", "HOST[:PORT]", "With --restore: the address of a member or helper"},
+	{"at", "HOST[:PORT]", "With --restore: the address of a computer that has the folder"},
 	{"file", "FILE", "Read the words from FILE instead of standard input"},
 	{"without", "DEVICE,...", "With --restore and the owner key: revoke these members"},
 	{"with", "DEVICE,...", "With --restore and the owner key: bring these former members back"},
@@ -849,9 +850,9 @@ static const struct command_option recovery_options[] = {
 	{"store", "DIR", "With --restore: put the folder's data into DIR"},
 	{"keep", NULL, "With --restore: keep a full copy on this computer"},
 	{"on-demand", NULL, "With --restore: store only the files that are used"},
-	{"bucket", "s3://BUCKET/PREFIX", "With --restore: the bucket of a lost keeper or helper"},
+	{"bucket", "s3://BUCKET/PREFIX", "With --restore: the bucket of a lost computer"},
 	{"take-over", NULL, "With --bucket: confirm that its previous computer must stop using it"},
-	{"read-only", NULL, "With --bucket: only read it, and contact no member"},
+	{"read-only", NULL, "With --bucket: only read it, and contact no other computer"},
 	{"force", NULL, "With --bucket: go on if some changes are missing or damaged"},
 	BUCKET_OPTIONS,
 	{0},
@@ -877,9 +878,9 @@ const struct command cmd_members_commands[] = {
 		.name = "until",
 		.arguments = "DEVICE DATE|never [FOLDER]",
 		.summary = "Set the last day of a computer's access",
-		.details = "After that day, members exchange nothing with the computer. Nothing is "
-			   "revoked, so a later date undoes it. Without FOLDER, the date applies "
-			   "to the folders in which the computer has one, or else to all.",
+		.details = "After that day, the others no longer sync with the computer. Nothing "
+			   "is revoked, so a later date undoes it. Without FOLDER, the date "
+			   "applies to the folders in which the computer has one, or else to all.",
 		.example = "peerfs until thinkpad 2027-03-31\n"
 			   "peerfs until thinkpad 2w docs",
 		.run = run_until,
@@ -947,17 +948,17 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "peers add",
 		.arguments = "HOST[:PORT]",
-		.summary = "Also look for members at an address",
+		.summary = "Also look for computers at an address",
 		.example = "peerfs peers add nas.example.org",
 		.run = run_peers_add,
 	},
 	{
 		.name = "peers remove",
 		.arguments = "HOST[:PORT]",
-		.summary = "Stop looking for members at an added address",
-		.details = "Without a port, all added addresses of the host are removed. A member "
-			   "that announces the address itself is still reached there. To remove a "
-			   "member, use revoke or retire.",
+		.summary = "Stop looking for computers at an added address",
+		.details = "Without a port, all added addresses of the host are removed. A "
+			   "computer that announces the address itself is still reached there. To "
+			   "remove a member, use revoke or retire.",
 		.example = "peerfs peers remove nas.example.org",
 		.run = run_peers_remove,
 	},

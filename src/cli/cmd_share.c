@@ -103,7 +103,7 @@ static enum exits offer_created(const char *name, const json_t *computers)
 	if (is_withheld && json_array_size(own) && offering_send(name, own))
 		x = EXIT_PARTLY;
 	if (x)
-		output_warn("to offer it, run: peerfs invite %s --to DEVICE", output_quote(name));
+		output_warn("to share it, run: peerfs invite %s --to DEVICE", output_quote(name));
 	else
 		x = offering_send_all(folders, is_withheld ? others : computers);
 	share_conclude(&share);
@@ -519,7 +519,7 @@ static const struct command_option create_options[] = {
 	{"like", "FOLDER",
 	 "Make it a folder for the team of FOLDER: the same people, roles, last days and owner"},
 	{"to", "DEVICE,...|none",
-	 "Offer the folder to these computers (default: on a terminal, your own computers)"},
+	 "Invite these computers (default: on a terminal, your own computers)"},
 	{"paper", NULL,
 	 "Let your recovery paper cover it (the default on a terminal, if you have one)"},
 	{"no-paper", NULL, "Do not let your recovery paper cover it, as for a team's folder"},
@@ -534,7 +534,7 @@ static const struct command_option invite_options[] = {
 	 "What the new computer may do (default: writer, or admin if you answer that it is your "
 	 "own). A helper stores everything and can read nothing."},
 	{"to", "DEVICE",
-	 "Offer the folder to a computer that shares another one. It accepts without a code."},
+	 "Invite a computer that shares another folder. It accepts without a code."},
 	{"print", NULL,
 	 "Print an invitation instead of showing a code. Anybody who has it can "
 	 "join without confirmation, so keep it secret."},
@@ -560,8 +560,8 @@ static const struct command_option invite_options[] = {
 
 static const struct command_option join_options[] = {
 	{"file", "FILE", "Read the invitation from FILE, or from standard input for -"},
-	{"offer", "ID|NAME", "Accept an offer from another computer"},
-	{"decline", "ID|NAME", "Decline an offer"},
+	{"offer", "ID|NAME", "Accept an invitation that was sent to this computer"},
+	{"decline", "ID|NAME", "Decline an invitation that was sent to this computer"},
 	{"name", "NAME", "Give the folder another name on this computer"},
 	{"at", "HOST[:PORT]",
 	 "The address of the inviting computer or of a helper, if neither is found"},
@@ -618,11 +618,11 @@ const struct command cmd_share_commands[] = {
 		.name = "join",
 		.arguments = "[CODE|INVITATION] [DIR]",
 		.summary = "Join a folder and mount it",
-		.details = "Without arguments, join takes a waiting offer, or else asks for the "
-			   "code. On a terminal, it shows its plan and asks once. DIR defaults to "
-			   "the inviter's name for the directory or, in a script, to the folder's "
-			   "name. With several folders, each gets a "
-			   "directory in DIR, and one in that of --store.",
+		.details = "Without arguments, join takes a waiting invitation, or else asks for "
+			   "the code. On a terminal, it shows its plan and asks once. DIR defaults "
+			   "to the inviter's name for the directory or, in a script, to the "
+			   "folder's name. With several folders, each gets a directory in DIR, and "
+			   "one in that of --store.",
 		.example = "peerfs join 7-apple-zebra ~/Documents\n"
 			   "peerfs join --file invitation.txt ~/Documents",
 		.options = join_options,

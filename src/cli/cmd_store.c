@@ -77,7 +77,7 @@ static const struct command_option gc_options[] = {
 
 static const struct command_option fsck_options[] = {
 	{"rebuild", NULL, "Rebuild the index first"},
-	{"repair", NULL, "Keep what is intact, and get the rest from members"},
+	{"repair", NULL, "Keep what is intact, and get the rest from the other computers"},
 	{"accept-loss", NULL, "Repair, and stop waiting for missing changes"},
 	{"import", "DIR", "First copy the contents of another computer's store"},
 	{0},

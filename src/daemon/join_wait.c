@@ -318,9 +318,9 @@ void join_wait_explain(const struct join_wait *w, const struct invitation *i, ch
 
 	if (w->is_stranger) {
 		(void)snprintf(text, size,
-			       "cannot join: the admin that answered cannot check the offer, "
+			       "cannot join: the admin that answered cannot check the invitation, "
 			       "because it shares no other folder with this computer. Join again "
-			       "when the sender is running, or ask an admin for an invitation.");
+			       "when the sender is running, or ask an admin for a new invitation.");
 		return;
 	}
 	if (answer) {

@@ -23,7 +23,8 @@ static const struct {
 	[EXCHANGE_IS_IGNORED] = {"ignored", "an ignored name"},
 	[EXCHANGE_IS_IGNORED_THERE] = {"ignored", "an ignored name"},
 	[EXCHANGE_WAS_HELD] = {"earlier", "an ignored name"},
-	[EXCHANGE_IS_OUTWARD_LINK] = {"link", "a link to a private file, or out of this folder"},
+	[EXCHANGE_IS_OUTWARD_LINK] =
+		{"link", "a link to a file that does not cross, or out of this folder"},
 	[EXCHANGE_IS_SPECIAL] = {"special", "a special file, or a path that is too long"},
 };
 

@@ -115,7 +115,7 @@ static bool may_link(const struct job *j, struct bytes target)
 	link.climb = EXCHANGE_CLIMB_ANY;
 	if (why != EXCHANGE_UNDECIDED)
 		exchange_tree_put(t->side[EXCHANGE_THEIRS], a->path, &link);
-	(void)snprintf(j->why, EXCHANGE_WHY, "the link may lead to a private file");
+	(void)snprintf(j->why, EXCHANGE_WHY, "the link may lead to a file that does not cross");
 	return false;
 }
 
@@ -274,7 +274,8 @@ static json_t *explain_refusal(const struct job *j)
 			"the members' ignore rules or repository need it there",
 		[EXCHANGE_REFUSED_BY_RELEASE] =
 			"a path that the members have released needs it there",
-		[EXCHANGE_REFUSED_TO_SPLIT] = "the members' private files in it cannot move along",
+		[EXCHANGE_REFUSED_TO_SPLIT] =
+			"it has files that stay with the members, and cannot move along",
 		[EXCHANGE_REFUSED_AS_READER] = "the guest may only read",
 	};
 	const struct exchange_action *a = j->action;

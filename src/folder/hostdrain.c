@@ -132,9 +132,8 @@ void hostdrain_finish(struct host *h, uint64_t deadline_usec)
 	(void)host_settle(h, 0); /* Open files become versions now. */
 	if (!host_wait(h, limits, test, h))
 		report(REPORT_WARN,
-		       "%s: the last changes may not have reached the other devices. Check them "
-		       "with: "
-		       "peerfs changes",
+		       "%s: the last changes may not have reached the other computers. Check them "
+		       "with: peerfs changes",
 		       h->store);
 	list_dropped(h);
 	host_lock(h);

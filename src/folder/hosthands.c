@@ -344,8 +344,8 @@ static bool report_older(struct host *h, struct inode_id file, const char *failu
 	host_unlock(h);
 	if (!has_path || !host_older_command(h, file, path, command, sizeof(command)))
 		return false;
-	report(REPORT_WARN, "%s. An older version is on this device. To open it, run: %s", failure,
-	       command);
+	report(REPORT_WARN, "%s. An older version is on this computer. To open it, run: %s",
+	       failure, command);
 	return true;
 }
 

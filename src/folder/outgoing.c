@@ -79,7 +79,7 @@ static struct outgoing *outgoing_of(struct action *a)
 	struct outgoing *o = calloc(1, sizeof(*o));
 
 	if (!o) {
-		report(REPORT_ERROR, "cannot send a message to another device: out of memory");
+		report(REPORT_ERROR, "cannot send a message to another computer: out of memory");
 		return NULL;
 	}
 	o->kind = a->kind;
@@ -264,7 +264,8 @@ static bool outgoing_send(struct host *h, struct outgoing *o)
 			(void)aside_set_found(h->store, true);
 		watchers_signal();
 	} else if (e && e != ERR_CLOSED) {
-		report(REPORT_WARN, "cannot send to another device: %s; reconnecting", err_text(e));
+		report(REPORT_WARN, "cannot send to another computer: %s; reconnecting",
+		       err_text(e));
 		link_close(h->c.link, o->peer, e); /* it comes again and asks for what it lacks */
 	}
 	return true;

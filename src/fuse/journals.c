@@ -167,7 +167,7 @@ static enum err refuse(struct mount *m, struct inode_id database)
 	host_unlock(m->host);
 	report(REPORT_WARN,
 	       "%s: refused to open a SQLite journal, because the program still has the database "
-	       "open from before another device changed it. Restart the program.",
+	       "open from before another computer changed it. Restart the program.",
 	       path);
 	return fail(ERR_BUSY);
 }

@@ -345,8 +345,8 @@ void poke_meet(struct poke *p, fuse_req_t req, const char *name)
 		wake(p); /* poke_look_up_virtual() may have been called */
 	if (met && tid <= 0)
 		report(REPORT_WARN,
-		       "%s: cannot send inotify events for changes from other devices: peerfs-poke "
-		       "runs in another process namespace than the mount",
+		       "%s: cannot send inotify events for changes from other computers: "
+		       "peerfs-poke runs in another process namespace than the mount",
 		       p->m->dir);
 }
 
@@ -448,8 +448,8 @@ static void lose(struct poke *p)
 	pthread_mutex_unlock(&p->lock);
 	if (was && !stop)
 		report(REPORT_INFO,
-		       "%s: peerfs-poke has exited, so changes from other devices cause no inotify "
-		       "events until the folder is mounted again",
+		       "%s: peerfs-poke has exited, so changes from other computers cause no "
+		       "inotify events until the folder is mounted again",
 		       p->m->dir);
 }
 

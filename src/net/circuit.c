@@ -315,7 +315,7 @@ void circuit_review(struct link *l)
 			continue;
 		/* A keep without addresses dials those of link_try_also(). */
 		if (link_keep(l, f.no, &LINK_ANYBODY, "", true))
-			report(REPORT_WARN, "cannot look for invited devices: out of resources");
+			report(REPORT_WARN, "cannot look for invited computers: out of resources");
 		dial_soon(l, f.no, &LINK_ANYBODY);
 	}
 }

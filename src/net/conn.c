@@ -193,7 +193,7 @@ static void say_nonsense(struct conn *c, enum err why)
 	if (why == ERR_REFUSED && !c->knocked) {
 		report(REPORT_INFO,
 		       "declined a connection from %s: it asks for a folder that is paused, still "
-		       "being opened, or not on this device",
+		       "being opened, or not on this computer",
 		       c->addr);
 		return;
 	}
@@ -224,7 +224,7 @@ static void drop(struct conn *c)
 static void log_failure(const struct conn *c, enum err why)
 {
 	const char *text = c->failure           ? c->failure
-			   : why == ERR_REFUSED ? "it declines this device or folder"
+			   : why == ERR_REFUSED ? "it declines this computer or folder"
 						: err_text(why);
 
 	if (why && why != ERR_EXIST && why != ERR_CANCELED && text[0] &&

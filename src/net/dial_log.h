@@ -6,7 +6,7 @@
 
 #include "net/link.h"
 
-#define DIAL_LOG_OTHER_DEVICE "another device answers"
+#define DIAL_LOG_OTHER_DEVICE "another computer answers"
 
 struct keep;
 

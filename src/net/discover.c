@@ -171,7 +171,7 @@ bool discover_look(struct discover *d)
 
 		if (!has_name(now.at, now.count, name) && !has_name(d->nets.at, k, name))
 			report(REPORT_INFO,
-			       "the network of %s is gone; no longer looking for devices there",
+			       "the network of %s is gone; no longer looking for computers there",
 			       name);
 	}
 	memcpy(&d->nets, &now, sizeof(now));

@@ -247,7 +247,7 @@ static struct verdict of_refusal(const struct outcome *o)
 			      "and " SET_AGAIN ".",
 			      server);
 	if (HAS_CODE(r, "RequestTimeTooSkewed"))
-		return REFUSE(SERVER " refuses this device's time. Correct the clocks of both.",
+		return REFUSE(SERVER " refuses this computer's time. Correct the clocks of both.",
 			      server);
 	if (HAS_CODE(r, "AuthorizationHeaderMalformed", "InvalidRegion", "PermanentRedirect"))
 		return REFUSE("the bucket is not in the region %.24s (%s). Look up its region, "

@@ -859,7 +859,7 @@ static enum err skip_bad(struct packs *p, struct walk *w, uint32_t no, uint64_t 
 		w->damaged += *next - bad;
 		report(REPORT_ERROR,
 		       "pack file %08x is damaged from offset %llu to %llu. To repair it from "
-		       "other devices, run: peerfs scrub",
+		       "other computers, run: peerfs scrub",
 		       no, (unsigned long long)bad, (unsigned long long)*next);
 		return ERR_OK;
 	}

@@ -32,7 +32,7 @@ VARYING = {
     "words": r"(?<=shows:\n\n    )[a-z]+(?: [a-z]+){3}$",
     "invitation": r"peerfs1:\S+",
     "device_id": r"\b[0-9a-f]{16}\b",
-    "offer_id": r"^[0-9a-f]{12}(?=  \S+ offers )",
+    "offer_id": r"^[0-9a-f]{12}(?=  \S+ invites you )",
     "recovery_id": r"(?<=sheet-)[0-9a-f]{4}",
     "paper": r"(?:^ [1-9]  [a-z.].*\n)+",
     "asked": r"line \d word \d",

@@ -93,7 +93,7 @@ static bool start_reach(const char *dir, bool is_quiet)
 	if (program_find(REACH_PROGRAM, path) && !companion_start(path, dir, why))
 		return true;
 	if (!is_quiet)
-		output_warn("cannot find members away from home: %s", why);
+		output_warn("cannot find computers away from home: %s", why);
 	return false;
 }
 

@@ -119,11 +119,12 @@ static enum exits report_reason(const char *path, const json_t *o, bool force)
 				   count_of(o, "held", "file", "files").text, path,
 				   output_quote(path));
 	if (files(o, "kept") && has_bucket(field_text(o, "folder")))
-		return client_fail(
-			EXIT_PARTLY,
-			"cannot evict %s in %s: this computer is a keeper with a bucket. To limit "
-			"the copies on this disk, run: peerfs config set folder.%s.cache_size SIZE",
-			count_of(o, "kept", "file", "files").text, path, field_text(o, "folder"));
+		return client_fail(EXIT_PARTLY,
+				   "cannot evict %s in %s: this computer keeps its full copy in a "
+				   "bucket. To limit the copies on this disk, run: peerfs config "
+				   "set folder.%s.cache_size SIZE",
+				   count_of(o, "kept", "file", "files").text, path,
+				   field_text(o, "folder"));
 	if (files(o, "kept"))
 		return client_fail(EXIT_PARTLY,
 				   "cannot evict %s in %s: this computer keeps a full copy. Run: "

@@ -434,7 +434,7 @@ static enum exits scrub_outcome(const json_t *folders)
 		if (number(f, "damaged") && !number(f, "left"))
 			x = client_fail(
 				EXIT_PARTLY,
-				"the contents of %s are lost, and there is no other member. "
+				"the contents of %s are lost, and there is no other computer. "
 				"Restore from a backup, or remove the files above.",
 				format_count((uint64_t)number(f, "damaged"), "file", "files").text);
 		if (number(f, "missing"))

@@ -39,7 +39,7 @@ static enum exits wait_for_goals(const struct wait_command *a, const char *path,
 		const char *unmet;
 	} goals[] = {
 		{a->pushed || is_plain, WAITING_PUSHED,
-		 "no member has confirmed this computer's changes yet"},
+		 "no other computer has confirmed this computer's changes yet"},
 		{a->pulled, WAITING_PULLED, "this computer is not known to be up to date yet"},
 		{a->copies != NULL, WAITING_COPIES, "too few full copies have the contents yet"},
 		{a->helper, WAITING_HELPER, "no helper has the contents yet"},

@@ -137,13 +137,13 @@ enum exits wait_ready_run(const char *path, struct waiting_limit *limit)
 		return client_fail(EXIT_FALSE, "not ready: %s. Run: peerfs status",
 				   field_text(ready, "text"));
 	if (field_is(ready, "state", "quiet") && !field_flag(reply, "done"))
-		return client_fail(EXIT_TIME, "timed out: no member has answered. %s",
+		return client_fail(EXIT_TIME, "timed out: no computer has answered. %s",
 				   field_text(ready, "text"));
 	if (!field_is(ready, "state", "ready"))
 		return client_fail(EXIT_TIME, "timed out: %s. Run: peerfs status",
 				   field_text(ready, "text"));
 	if (!field_flag(reply, "done"))
 		return client_fail(EXIT_TIME,
-				   "timed out: no member has answered. Run: peerfs peers");
+				   "timed out: no computer has answered. Run: peerfs peers");
 	return EXIT_DONE;
 }

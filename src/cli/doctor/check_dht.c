@@ -62,7 +62,7 @@ static void report_failure(struct check *c, const json_t *test)
 		if (field_is(test, "step", steps[k].id))
 			step = &steps[k];
 	json_t *p = problem_add(c->problems, PROBLEM_DHT_BLOCKED,
-				"cannot find members away from home: %s", step->text);
+				"cannot find computers away from home: %s", step->text);
 
 	problem_explain(p, "%s", step->detail);
 	problem_fix(p, "To test it again", "peerfs doctor");

@@ -205,7 +205,7 @@ void check_folder_members(struct check *c)
 			 field_number(c->folder, "former_members") ? "any more" : "yet");
 	else if (reachable)
 		check_ok(c, "%s of %s %s reachable", format_number(reachable).text,
-			 format_count(count, "other member", "other members").text,
+			 format_count(count, "other computer", "other computers").text,
 			 reachable == 1 ? "is" : "are");
 	if (field_flag(c->folder, "paused") || show_dates_is_cut_off(c->folder))
 		return;
@@ -226,7 +226,7 @@ void check_folder_clocks(struct check *c)
 	if (field_number(c->folder, "connected") && json_object_get(c->folder, "clocks"))
 		check_ok(c, "no clock is known to be off");
 	else
-		check_skip(c, "the clock can be compared only with a connected member");
+		check_skip(c, "the clock can be compared only with a connected computer");
 }
 
 void check_folder_keepers(struct check *c)

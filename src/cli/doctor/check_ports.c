@@ -124,7 +124,7 @@ static void check_reach(struct check *c, unsigned port)
 			    port);
 	} else if (firewall) {
 		p = problem_add(c->problems, PROBLEM_FIREWALL,
-				"the firewall %s may keep absent members from connecting",
+				"the firewall %s may keep absent computers from connecting",
 				firewall);
 		offer_to_open(p, firewall, port);
 	}

@@ -105,7 +105,7 @@ static void announce_wait(const json_t *result)
 	size_t i;
 
 	if (field_is(result, "waits_for", "checkpoint")) {
-		(void)fputs("waiting for the members to verify a checkpoint\n", stderr);
+		(void)fputs("waiting for the computers to verify a checkpoint\n", stderr);
 		return;
 	}
 	if (field_is(result, "waits_for", "truncation")) {
@@ -113,7 +113,7 @@ static void announce_wait(const json_t *result)
 		return;
 	}
 	if (field_is(result, "waits_for", "lists")) {
-		(void)fputs("waiting for the members to list the contents that are in use\n",
+		(void)fputs("waiting for the computers to list the contents that are in use\n",
 			    stderr);
 		return;
 	}

@@ -355,10 +355,10 @@ static enum exits fail_unknown(json_t *plan, const char *path)
 				   "dropped history since. Follow the advice about older versions "
 				   "only if that purge gave it too, or if the path was used again.",
 				   path);
-	return client_fail(
-		EXIT_PARTLY,
-		"cannot purge %s: this computer has no history of it, but another member may have",
-		path);
+	return client_fail(EXIT_PARTLY,
+			   "cannot purge %s: this computer has no history of it, but another "
+			   "computer may have",
+			   path);
 }
 
 static enum exits refuse_empty(json_t *plan, const char *path)

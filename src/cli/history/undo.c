@@ -515,7 +515,7 @@ static void report_instant(const json_t *answer, bool outside)
 		output_set("history_start_ms", json_integer(start_ms));
 	if (start_ms)
 		output_warn("files may be missing, because this computer lacks the history before "
-			    "%s: it has expired or was erased. Another member may have more.",
+			    "%s: it has expired or was erased. Another computer may have more.",
 			    wording_time((uint64_t)start_ms).text);
 }
 
@@ -803,7 +803,7 @@ static enum exits report_lost(const json_t *answer, uint64_t count)
 	if (field_flag(answer, "alone"))
 		return client_fail(EXIT_PARTLY,
 				   "cannot restore %s, such as %s: this computer has no earlier "
-				   "version, and no other member is left. If the computer that "
+				   "version, and no other computer is left. If the computer that "
 				   "wrote the file is lost, remove the file.",
 				   files.text, output_quote(field_text(answer, "first_failed")));
 	return client_fail(EXIT_PARTLY,
@@ -845,9 +845,9 @@ enum exits undo_restore_unreadable(const char *path)
 						      "unreadable conflict copies")
 						 .text);
 	if (field_number(answer, "conflicts"))
-		output_say("%s, because a member may still have the contents. Such a file does not "
-			   "count as safe until that computer returns, or you retire it and run "
-			   "this again. To list them, run: peerfs conflicts",
+		output_say("%s, because a computer may still have the contents. Such a file does "
+			   "not count as safe until that computer returns, or you retire it and "
+			   "run this again. To list them, run: peerfs conflicts",
 			   format_count(field_number(answer, "conflicts"),
 					"newer version stays as a conflict copy",
 					"newer versions stay as conflict copies")

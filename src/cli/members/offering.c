@@ -149,13 +149,14 @@ enum exits offering_list_own(void)
 			   "DEVICE yes");
 	json_array_foreach(own, i, computer)
 	{
-		output_say("%s (id/%.16s) is offered new folders as %s",
+		output_say("%s (id/%.16s) is invited to new folders as %s",
 			   field_text(computer, "name"), field_text(computer, "device"),
 			   wording_role(field_text(computer, "role")));
 	}
 	json_array_foreach(json_object_get(answer, "served"), i, computer)
 	{
-		output_say("%s (id/%.16s) is offered nothing, but its new folders can be kept here",
+		output_say("%s (id/%.16s) is invited to no new folder, but its new folders can be "
+			   "kept here",
 			   field_text(computer, "name"), field_text(computer, "device"));
 	}
 	return EXIT_DONE;
@@ -189,10 +190,9 @@ static void warn_about_access(const char *id, const char *name)
 		const char *folder = field_text(entry, "folder");
 
 		if (field_is(entry, "device", id) && !field_is(entry, "role", "helper"))
-			output_warn(
-				"%s can still accept the offer of \"%s\". To end that, run: peerfs "
-				"invite %s --cancel %s",
-				name, folder, output_quote(folder), field_text(entry, "id"));
+			output_warn("%s can still accept the invitation to \"%s\". To end that, "
+				    "run: peerfs invite %s --cancel %s",
+				    name, folder, output_quote(folder), field_text(entry, "id"));
 	}
 }
 
@@ -214,7 +214,7 @@ enum exits offering_set_own(const char *device, bool is_own, json_t **ret_comput
 		warn_about_access(field_text(answer, "device"), name);
 		return EXIT_DONE;
 	}
-	output_say("%s is your own computer. New folders are offered to it as %s.", name,
+	output_say("%s is your own computer. It is invited to new folders as %s.", name,
 		   wording_role(field_text(answer, "role")));
 	if (json_object_get(answer, "must_confirm") && audience_find() == AUDIENCE_TERMINAL)
 		output_say("It gets no new .env file yet. For that, run there: peerfs own id/%.16s "
@@ -281,8 +281,8 @@ static enum exits add_person(const json_t *found, const char *role, json_t *comp
 	if (count)
 		return EXIT_DONE;
 	return client_fail(EXIT_NO_SUCH,
-			   "no computer of %s can get an offer. To list the members, run: peerfs "
-			   "devices",
+			   "no computer of %s can be invited directly. To list the members, run: "
+			   "peerfs devices",
 			   person);
 }
 
@@ -356,8 +356,8 @@ void offering_add_servers(json_t *computers)
 static void advise_helper(const char *name, const char *id, const char *folder)
 {
 	if (dialog_is_open()) {
-		output_say("for a full copy on %s, accept the offer there, and then make it a "
-			   "keeper here",
+		output_say("for a full copy on %s, accept the invitation there, and then give it a "
+			   "full copy here",
 			   name);
 		return;
 	}
@@ -374,9 +374,10 @@ static void say_offered(const json_t *answer)
 	if (field_flag(answer, "member"))
 		output_say("%s is already %s of \"%s\"", name, role, folder);
 	else
-		output_say("offered \"%s\" to %s as %s%s", folder, name, role,
-			   field_flag(answer, "connected") ? ""
-							   : "; the offer waits until it connects");
+		output_say("invited %s to \"%s\" as %s%s", name, folder, role,
+			   field_flag(answer, "connected")
+				   ? ""
+				   : "; the invitation waits until it connects");
 	if (field_flag(answer, "until_inherited"))
 		output_say("as in its other folders, its access will end on %s",
 			   show_dates_format(field_number(answer, "until_ms")).text);
@@ -483,11 +484,13 @@ static enum exits find_offer(const char *which, json_t **ret)
 	if (!json_array_size(*ret))
 		return client_fail(
 			EXIT_NO_SUCH,
-			"there is no offer \"%s\". To see the offers, run: peerfs status", which);
+			"no invitation matches \"%s\". To see the invitations, run: peerfs status",
+			which);
 	if (json_array_size(*ret) == 1)
 		return EXIT_DONE;
 	print_offers(*ret);
-	return client_fail(EXIT_USAGE, "\"%s\" is ambiguous. Give the offer's ID instead.", which);
+	return client_fail(EXIT_USAGE, "\"%s\" is ambiguous. Give the invitation's ID instead.",
+			   which);
 }
 
 /* List all offers, and return those of one sender.  The daemon puts the likeliest one first. */

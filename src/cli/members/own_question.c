@@ -147,9 +147,8 @@ void own_question_ask_members(const json_t *folders)
 			continue;
 		if (!json_object_size(asked))
 			confirm_explain(
-				"Your own computers are offered your new folders, and get your "
-				".env "
-				"files.\n"
+				"Your own computers are invited to your new folders, and get your "
+				".env files.\n"
 				"Answer no for a computer that is lost, or somebody else's.");
 		field_set_flag(asked, id, true);
 		ask_about_member(member, field_text(status, "device"));

@@ -80,6 +80,6 @@ enum exits rename_device(const char *name)
 	output_set_text("name", name);
 	output_set("announced", json_boolean(running));
 	output_say("this computer is now called \"%s\"%s", name,
-		   running ? "" : "; its members are told when the daemon starts");
+		   running ? "" : "; the other computers are told when the daemon starts");
 	return EXIT_DONE;
 }

@@ -15,7 +15,7 @@
 #include "os/clock.h"
 #include "os/field.h"
 
-#define OFFLINE_TEXT "no other member is connected"
+#define OFFLINE_TEXT "no other computer is connected"
 
 bool absence_is_total(const json_t *folder)
 {
@@ -184,7 +184,7 @@ void absence_add_offline(json_t *problems, const json_t *folder, const json_t *m
 	}
 	count_unkept(p, folder);
 	word_offline(p);
-	fix_offer(p, "If a member has a new address", FIX_ADD_ADDRESS);
+	fix_offer(p, "If a computer has a new address", FIX_ADD_ADDRESS);
 	if (absence_any_lapsed(members))
 		causes_refer_to_help(p);
 }

@@ -13,9 +13,9 @@ void damage_diagnose(json_t *problems, const json_t *folder)
 		p = problem_add(problems, PROBLEM_DAMAGED,
 				"the store was damaged, and some changes are still missing");
 		problem_explain(p,
-				"They return when a member that has them connects. Until then, no "
-				"garbage is collected. The log names the files that are lost.");
-		problem_fix(p, "If no member has them, give them up for good",
+				"They return when a computer that has them connects. Until then, "
+				"no garbage is collected. The log names the files that are lost.");
+		problem_fix(p, "If no computer has them, give them up for good",
 			    "peerfs daemon stop && peerfs fsck %s --accept-loss",
 			    output_quote(name));
 	} else if (field_flag(folder, "store_damaged")) {

@@ -8,7 +8,7 @@
 #include "os/field.h"
 #include "os/program.h"
 
-#define CANNOT_SEARCH "cannot find members away from home: "
+#define CANNOT_SEARCH "cannot find computers away from home: "
 #define OTHER_WAYS "Use another network, or a VPN."
 #define MAP_PORT                                                                                   \
 	.label = "Or run on a computer with a full copy",                                          \

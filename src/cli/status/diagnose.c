@@ -240,9 +240,9 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 		"It no longer sends or receives changes%s. Only the contents that are already on "
 		"this computer can be read. Changes that it had not sent exist only here. It may "
 		"also have the only copy of files that the members list, but have never read.",
-		may_write
-			? ". Files can still be saved here, but new work is not sent to any member"
-			: ", and the folder is read-only here");
+		may_write ? ". Files can still be saved here, but new work is not sent to any "
+			    "other computer"
+			  : ", and the folder is read-only here");
 	if (field_flag(facts, "retired"))
 		fix_offer(p, "To come back, ask an admin for an invitation, then run", FIX_JOIN);
 	problem_fix(p,
@@ -262,7 +262,7 @@ static void check_duplicate_key(json_t *problems, const json_t *duplicate, const
 				field_flag(duplicate, "self") ? "this computer"
 							      : wording_member(duplicate));
 	const char *source = field_flag(duplicate, "self")
-				     ? "Another member reports this; check it before you act. "
+				     ? "Another computer reports this; check it before you act. "
 				     : "";
 	static const char effect[] = "One is a clone or a restored backup of the other. They keep "
 				     "disconnecting each other, so reads can fail.";
@@ -306,8 +306,8 @@ static void check_keys(json_t *problems, const json_t *facts, const char *folder
 		p = problem_add(
 			problems, PROBLEM_READ_ONLY,
 			"this computer cannot write at present, although its role allows it");
-		problem_explain(p, "It lacks the folder's key, or other members have not accepted "
-				   "its earlier changes.");
+		problem_explain(p, "It lacks the folder's key, or other computers have not "
+				   "accepted its earlier changes.");
 		problem_fix(p, "On an admin's computer, run", "peerfs status %s",
 			    output_quote(folder));
 	}
@@ -393,7 +393,7 @@ static void check_hindrances(json_t *problems, const json_t *facts)
 	if (field_flag(facts, "freshness_unknown")) {
 		p = problem_add(problems, PROBLEM_ONLY_HELPERS,
 				"only helpers are connected, and they could withhold changes");
-		problem_explain(p, "This is normal while the other members are switched off.");
+		problem_explain(p, "This is normal while the other computers are switched off.");
 	}
 }
 
@@ -419,9 +419,9 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 			  FIX_STATUS, folder);
 	}
 	if (field_flag(json_object_get(facts, "bucket"), "read_only")) {
-		p = problem_add(
-			problems, PROBLEM_PAUSED,
-			"this is a read-only recovery from a bucket: it contacts no member");
+		p = problem_add(problems, PROBLEM_PAUSED,
+				"this is a read-only recovery from a bucket: it contacts no other "
+				"computer");
 		fix_offer(p, "To delete its files and history from this computer, run", FIX_LEAVE,
 			  folder);
 	} else if (field_flag(facts, "paused")) {

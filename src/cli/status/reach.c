@@ -257,7 +257,7 @@ static void report_without_address(json_t *problems, json_t *folder, const json_
 			return;
 		digest_make_quiet(problem_add(
 			problems, PROBLEM_REMOTE_ADDRESS,
-			"away from home, members are found through the BitTorrent DHT"));
+			"away from home, computers are found through the BitTorrent DHT"));
 		field_set_text(folder, "outside", is_cut_off ? "unknown" : "yes");
 		field_set_flag(folder, "outside_by_dht", true);
 		return;
@@ -344,7 +344,7 @@ json_t *reach_sum_up(const json_t *folders)
 		return outside(
 			"yes",
 			json_string(
-				"Away from home, members are found through the BitTorrent DHT"));
+				"Away from home, computers are found through the BitTorrent DHT"));
 	if (!json_array_size(names))
 		return outside("yes", json_string("Away from home, a full copy can be reached"));
 	json_t *text = reachable ? digest_prefix(cut_off) : json_string("");

@@ -29,7 +29,7 @@ static const struct {
 } classes[] = {
 	{"no_holder", PROBLEM_NO_HOLDER, "not on this computer, and its author has left",
 	 "not on this computer, and their authors have left",
-	 "No member is known to have the contents, unless it has read or pinned them."},
+	 "No other computer is known to have the contents, unless it has read or pinned them."},
 	{"this_device_only", PROBLEM_THIS_DEVICE_ONLY, "only on this computer",
 	 "only on this computer",
 	 "No other copy is known. Computers do not report what they have read or pinned."},
@@ -86,7 +86,7 @@ static void offer_new_device(json_t *problem, const json_t *folder)
 	const char *name = field_text(folder, "name");
 	char label[160];
 
-	(void)snprintf(label, sizeof(label), "The offer waits for %s. To accept it, run there",
+	(void)snprintf(label, sizeof(label), "The invitation waits for %s. To accept it, run there",
 		       field_text(offer, "to"));
 	if (offer)
 		problem_fix(problem, label, "peerfs join --offer %s", output_quote(name));
@@ -194,9 +194,9 @@ static void offer_for_lost_files(json_t *problem, const json_t *folder)
 	const char *name = field_text(folder, "name");
 
 	if (field_number(folder, "connected"))
-		fix_offer(problem, "To ask the connected members", FIX_FETCH, name);
+		fix_offer(problem, "To ask the connected computers", FIX_FETCH, name);
 	else if (field_number(folder, "members") > 1)
-		fix_offer(problem, "Another member may have read them. To see who is absent",
+		fix_offer(problem, "Another computer may have read them. To see who is absent",
 			  FIX_DEVICES_OF, name);
 	show_lost_offer_fixes(problem, safety);
 	if (show_lost_may_restore(safety))
@@ -282,7 +282,7 @@ static bool check_classes(json_t *problems, const json_t *folder, const json_t *
 		}
 		if (strcmp(classes[i].key, "not_here") == 0 &&
 		    field_number(folder, "members") < 2) {
-			problem_explain(p, "No other member is left. Restore such files from a "
+			problem_explain(p, "No other computer is left. Restore such files from a "
 					   "backup, or remove them.");
 			fix_offer(p, "To list the lost files", FIX_SCRUB,
 				  field_text(folder, "name"));

@@ -240,11 +240,11 @@ static void print_decision(const json_t *answer, const char *verb)
 		const json_t *result = json_array_get(results, k);
 
 		if (field_flag(result, "still_held"))
-			output_say("%s the changes from %s in \"%s\", except for members that hold "
-				   "them back. Run the command there, too",
+			output_say("%s the changes from %s in \"%s\", except on computers that "
+				   "hold them back. Run the command there, too",
 				   verb, device, folder);
 		else
-			output_say("%s the changes from %s in \"%s\", for all members", verb,
+			output_say("%s the changes from %s in \"%s\", on all computers", verb,
 				   device, folder);
 		if (field_flag(result, "still_rejected"))
 			output_say("Changes from %s that were rejected earlier are not applied. To "

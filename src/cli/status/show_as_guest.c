@@ -55,7 +55,7 @@ static void report_stuck(json_t *problems, const json_t *share)
 
 	refer_to_inviter(
 		problem_add(problems, PROBLEM_GUEST_STUCK,
-			    "%s cannot be exchanged with " TEAM "%s%s",
+			    "%s cannot cross to or from " TEAM "%s%s",
 			    format_count(field_number(report, "stuck_count"), "path", "paths").text,
 			    has_names ? ": " : "", has_names ? json_string_value(paths) : ""),
 		share, "Both sides keep their files, and the share tries again.");
@@ -133,7 +133,7 @@ bool show_as_guest_explain_path(const json_t *answer)
 	if (show_crossing_find_path(share, "held"))
 		output_say("  it stays on this side, so " TEAM " do not get it");
 	else if (show_crossing_find_path(share, "stuck"))
-		output_say("  it cannot be exchanged with " TEAM ". Run: peerfs status");
+		output_say("  it cannot cross to or from " TEAM ". Run: peerfs status");
 	else if (field_number(share, "waiting_inside"))
 		output_say("  its latest changes have not crossed to " TEAM);
 	else

@@ -30,9 +30,9 @@ static void add_loading(json_t *problems, const json_t *checkpoints, const char 
 	problem_explain(p, "Until it has finished, files are missing or out of date here.");
 	if (field_is(checkpoints, "activity", "idle"))
 		fix_offer(p,
-			  "If this lasts, connect the other members, or retire those that will not "
-			  "return. If all are connected, retire this computer and invite it again. "
-			  "To list the members, run",
+			  "If this lasts, connect the other computers, or retire those that will "
+			  "not return. If all are connected, retire this computer and invite it "
+			  "again. To list the members, run",
 			  FIX_DEVICES_OF, folder);
 	fix_offer(p, "To wait for that, run", FIX_WAIT_LOADED, folder);
 }
@@ -54,11 +54,11 @@ static void add_mismatch(json_t *problems, const json_t *member, const char *fol
 static void add_wait_for_members(json_t *problems, const char *folder)
 {
 	json_t *p = problem_add(problems, PROBLEM_WAITING,
-				"old versions are not freed until all members have confirmed the "
+				"old versions are not freed until all computers have confirmed the "
 				"changes in the checkpoint that this computer loaded");
 
-	problem_explain(p, "A member confirms them when it is connected, and has closed the files "
-			   "that it was writing when they arrived.");
+	problem_explain(p, "A computer confirms them when it is connected, and has closed the "
+			   "files that it was writing when they arrived.");
 	fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 }
 
@@ -80,17 +80,17 @@ static void add_wait_for_history(json_t *problems, const char *folder, const jso
 {
 	if (!misses_a_member_for_long(members)) { /* This is normal for a while after a join. */
 		(void)problem_add(problems, PROBLEM_WAITING,
-				  "the history is still being collected from the other members");
+				  "the history is still being collected from the other computers");
 		return;
 	}
 	json_t *p = problem_add(problems, PROBLEM_WAITING,
-				"the history is incomplete until a member that has it connects");
+				"the history is incomplete until a computer that has it connects");
 
 	problem_explain(
 		p,
 		"This computer keeps old contents meanwhile, because that history may need them.");
 	fix_offer(p, "To see who is absent, run", FIX_DEVICES_OF, folder);
-	problem_fix(p, "If a member is gone for good, an admin can give up what only it has",
+	problem_fix(p, "If a computer is gone for good, an admin can give up what only it has",
 		    "peerfs retire DEVICE %s", output_quote(folder));
 	problem_mark_last_resort(p);
 }
@@ -217,8 +217,8 @@ static void print_obstacles(const json_t *checkpoints, const char *folder, bool 
 		has_absent |= is_absent(member);
 	}
 	if (has_absent)
-		output_say("    This continues when an absent member next connects. Through a "
-			   "helper, each member must connect several times.");
+		output_say("    This continues when an absent computer next connects. Through a "
+			   "helper, each computer must connect several times.");
 	if (json_array_size(blockers))
 		return;
 	if (!field_flag(checkpoints, "enabled"))

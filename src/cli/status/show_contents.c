@@ -63,7 +63,7 @@ static const struct {
 	const char *command;
 	enum { NOTHING, FOLDER, PATH } argument;
 } obstacles[] = {
-	{"offline", PROBLEM_OFFLINE, "no other member is connected", "", "peers", NOTHING},
+	{"offline", PROBLEM_OFFLINE, "no other computer is connected", "", "peers", NOTHING},
 	{"offline holder", PROBLEM_UNAVAILABLE, "no computer that is known to have it is connected",
 	 "", "peers", NOTHING},
 	{"damaged", PROBLEM_DAMAGED,
@@ -429,7 +429,7 @@ static void print_fetching(const json_t *answer)
 {
 	static const char *const reasons[][2] = {
 		{"paused", "the folder is paused. Run: peerfs resume"},
-		{"offline", "no other member is connected. Run: peerfs peers"},
+		{"offline", "no other computer is connected. Run: peerfs peers"},
 		{"offline holder",
 		 "no computer that is known to have it is connected. Run: peerfs peers"},
 		{"no space", "there is not enough free space. Run: peerfs status"},

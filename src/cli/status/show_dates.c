@@ -94,7 +94,7 @@ void show_dates_check_end(json_t *problems, const json_t *folder)
 		detail, "%s. Changes stay here, and are sent if an admin gives it more time.",
 		show_dates_is_cut_off(folder) ? "Nothing syncs, and only the contents on this "
 						"computer can be read"
-					      : "Most members no longer sync with it");
+					      : "Most computers no longer sync with it");
 	problem_explain(p, "%s", detail ? json_string_value(detail) : "");
 	offer_more_time_there(p, folder);
 }

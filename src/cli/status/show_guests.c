@@ -119,7 +119,7 @@ json_t *show_guests_explain_pause(const json_t *share)
 		return json_sprintf("The share cannot save its state. The disk of %s may be full.",
 				    field_text(share, "computer"));
 	if (field_flag(share, "mine") && !field_flag(exchange, "running"))
-		return json_string("The process that exchanges the files is not running.");
+		return json_string("The process of the share with the guest is not running.");
 	return nullptr;
 }
 
@@ -234,7 +234,7 @@ static void report_stuck(json_t *problems, const json_t *share)
 	const json_t *exchange = show_crossing_state(share);
 	json_auto_t *paths = name_paths(exchange, "stuck", other_computer(share));
 	json_t *p = problem_add(
-		problems, PROBLEM_GUEST_STUCK, "%s in %s cannot be exchanged with the guest %s: %s",
+		problems, PROBLEM_GUEST_STUCK, "%s in %s cannot cross to or from the guest %s: %s",
 		format_count(field_number(exchange, "stuck_count"), "path", "paths").text,
 		field_text(share, "place"), field_text(share, "guest"),
 		paths ? json_string_value(paths) : "");
@@ -290,8 +290,9 @@ static void check_earlier(json_t *problems, const json_t *share)
 			    field_text(share, "guest"), format_count(count, "path", "paths").text,
 			    field_text(share, "place"));
 
-	problem_explain(p, "An entry that was once ignored or private stays on its side, also "
-			   "under another name.");
+	problem_explain(
+		p,
+		"An entry that once had to stay on its side still does, also under another name.");
 	for (size_t i = 0; i < json_array_size(paths); i++) {
 		json_auto_t *path = json_sprintf("%s/%s", field_text(share, "place"),
 						 field_text(json_array_get(paths, i), "path"));
@@ -356,7 +357,7 @@ static json_t *explain_remains(const json_t *share)
 		wording_append(text, "These paths cannot cross: %s. ", json_string_value(stuck));
 	if (held_count && held)
 		wording_append(text, "The guest's folder has %s that never crossed%s%s. ",
-			       format_count(held_count, "private path", "private paths").text,
+			       format_count(held_count, "path", "paths").text,
 			       json_string_length(held) ? ": " : "", json_string_value(held));
 	return text;
 }
@@ -538,16 +539,16 @@ static bool explain_path(const json_t *share)
 
 	output_say("  %s is %s", field_text(share, "place"), field_text(share, "text"));
 	if (show_crossing_find_path(share, "earlier"))
-		output_say("  it was once ignored or private, so that guest does not get it");
+		output_say("  it once had to stay on this side, so that guest does not get it");
 	else if (show_crossing_find_path(share, "held"))
-		output_say("  it is private, so that guest does not get it");
+		output_say("  it stays on this side, so that guest does not get it");
 	else if (pause)
 		output_say("  %s", json_string_value(pause));
 	else if (stuck && other_computer(share))
-		output_say("  it cannot be exchanged: on %s, %s", other_computer(share),
+		output_say("  it cannot cross: on %s, %s", other_computer(share),
 			   field_text(stuck, "text"));
 	else if (stuck)
-		output_say("  it cannot be exchanged: %s", field_text(stuck, "text"));
+		output_say("  it cannot cross: %s", field_text(stuck, "text"));
 	else if (field_number(share, "waiting_inside") && field_is(share, "state", "active"))
 		output_say("  its latest changes have not crossed to that guest");
 	else

@@ -35,7 +35,7 @@ static const struct group {
 	[FOREIGN] = {"unshare", "foreign", "shared, although a rule ignores",
 		     "Another computer wrote files there, and would lose them if this computer "
 		     "stopped sharing them. Leave that to their author."},
-	[TRACKED] = {"share", "tracked", "in a local build directory, although git tracks",
+	[TRACKED] = {"share", "tracked", "in an unshared build directory, although git tracks",
 		     "Other computers would commit a deletion. To share with them", true},
 	[BUILD] = {"unshare", "build", "shared, although this computer has its own build output in",
 		   "A shared build has the same path. To delete that from all other computers",
@@ -167,8 +167,8 @@ static void check_former_builds(json_t *problems, const json_t *folder)
 		named < count ? ", ..." : "");
 
 	problem_explain(p,
-			"peerfs 0.10.0 kept such a directory local. If it has only build output, "
-			"add a line such as /%.*s/ to the top " IGNORE_FILE_NAME ".",
+			"peerfs 0.10.0 kept such a directory on its computer. If it has only build "
+			"output, add a line such as /%.*s/ to the top " IGNORE_FILE_NAME ".",
 			(int)line.len, line.at ? (const char *)line.at : "");
 	if (!field_is(folder, "role", "reader"))
 		offer_group(p, folder, &groups[FORMER_BUILD], count);

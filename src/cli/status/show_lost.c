@@ -167,7 +167,7 @@ void show_lost_print_stranded(const json_t *folder)
 	if (!field_is(folder, "former_role", "helper"))
 		output_say("    If you still have that computer, copy the files from it.");
 	if (field_number(folder, "connected"))
-		output_say("    To ask the connected members: peerfs fetch %s",
+		output_say("    To ask the connected computers: peerfs fetch %s",
 			   output_quote(field_text(folder, "name")));
 	output_say("    To see what else can be done: peerfs status %s",
 		   output_quote(field_text(folder, "name")));

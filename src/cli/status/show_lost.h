@@ -9,7 +9,7 @@
 /* The format of the error of "fsck" and "scrub" for MISSING_UNEXPLAINED.  It takes "N files lack",
  * and a command must follow it. */
 #define SHOW_LOST_UNEXPLAINED                                                                      \
-	"%s contents, and no other member is left. The store cannot tell whether they never "      \
+	"%s contents, and no other computer is left. The store cannot tell whether they never "    \
 	"arrived, were evicted, or vanished from its disk. For advice, run: "
 
 /* In these functions, answer is an object that may have "last_deletions". */

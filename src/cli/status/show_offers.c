@@ -11,8 +11,8 @@
 
 json_t *show_offers_describe(const json_t *offer)
 {
-	json_t *text = json_sprintf("%s offers the folder \"%s\"", field_text(offer, "from"),
-				    field_text(offer, "folder"));
+	json_t *text = json_sprintf("%s invites you to the folder \"%s\"",
+				    field_text(offer, "from"), field_text(offer, "folder"));
 
 	if (field_number(offer, "size"))
 		wording_append(text, " (%s)", format_bytes(field_number(offer, "size")).text);
@@ -39,8 +39,9 @@ static void add_received(json_t *problems, const json_t *offer, size_t hidden)
 		wording_append(detail,
 			       " The sender or another admin of that folder must be running.");
 	if (hidden)
-		wording_append(detail, " %s not shown.",
-			       format_count(hidden, "more offer is", "more offers are").text);
+		wording_append(
+			detail, " %s not shown.",
+			format_count(hidden, "more invitation is", "more invitations are").text);
 	if (json_string_length(detail))
 		problem_explain(p, "%s", json_string_value(detail) + 1);
 	if (!needs_sender)

@@ -39,7 +39,7 @@ static void add_former(json_t *problems, const json_t *computer)
 		problems, PROBLEM_OTHER, "\"%s\" no longer counts as your own computer, because %s",
 		field_text(computer, "name"), cause ? json_string_value(cause) : "");
 
-	problem_explain(p, "It is offered no new folders, and gets no new .env file.");
+	problem_explain(p, "It is invited to no new folders, and gets no new .env file.");
 	offer_both_answers(p, computer);
 }
 

@@ -13,7 +13,7 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 {
 	const json_t *ours = json_object_get(folder, "owner_key");
 	json_t *p = problem_add(problems, PROBLEM_OTHER_OWNER_KEY,
-				"%s trusts the owner key %s, and this computer trusts %s",
+				"%s trusts the recovery paper %s, and this computer trusts %s",
 				field_text(theirs, "trusted_by"), field_text(theirs, "name"),
 				ours ? field_text(ours, "name") : "none");
 	const bool is_replaced = field_flag(theirs, "replaced");
@@ -25,7 +25,7 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 		       paper_id[0] ? paper_id : id, is_replaced ? " there" : "");
 	if (is_replaced) { /* Trusting the old key here would give the folder back to its words. */
 		problem_explain(p,
-				"%s has replaced that key. Its words can still read the folder, "
+				"%s has replaced that paper. Its words can still read the folder, "
 				"until every computer trusts the new one.",
 				field_text(ours, "by"));
 		problem_fix(p, label, "peerfs recovery --trust %s %s", id,
@@ -33,8 +33,8 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 		return;
 	}
 	problem_explain(p,
-			"%s has made that key. The two computers may list different members and "
-			"show different files. Whoever has an owner key controls the folder, so "
+			"%s has made that paper. The two computers may list different members and "
+			"show different files. A person who has its words controls the folder, so "
 			"ask the folder's owner which ID is right.",
 			field_text(theirs, "by"));
 	if (paper_id[0])
@@ -67,12 +67,13 @@ static void check_doubt(json_t *problems, const json_t *folder)
 	if (!json_is_object(key))
 		return;
 	json_t *p = problem_add(
-		problems, PROBLEM_DOUBTFUL_OWNER_KEY, "%s made %s%s the owner key, and was %s",
-		field_text(key, "by"), paper_of(folder) == PAPER_OWNS ? "your recovery paper " : "",
-		field_text(key, "name"), field_flag(key, "retired") ? "removed" : "revoked");
+		problems, PROBLEM_DOUBTFUL_OWNER_KEY,
+		"%s made %s recovery paper %s the owner, and was %s", field_text(key, "by"),
+		paper_of(folder) == PAPER_OWNS ? "your" : "the", field_text(key, "name"),
+		field_flag(key, "retired") ? "removed" : "revoked");
 
 	problem_explain(p, "Anybody who has its words can still read all files and remove all "
-			   "members. No computer can revoke that key.");
+			   "members. No computer can revoke that paper.");
 	if (!field_is(folder, "role", "admin")) {
 		problem_fix(p, "To decide, run on an admin", "peerfs status %s",
 			    output_quote(name));
@@ -84,7 +85,7 @@ static void check_doubt(json_t *problems, const json_t *folder)
 	if (paper_of(folder) == PAPER_FORMER_OWNS) /* PROBLEM_FORMER_PAPER has the command. */
 		return;
 	const char *otherwise = json_array_size(json_object_get(folder, "other_owner_keys"))
-					? "Otherwise trust the other owner key, or run"
+					? "Otherwise trust the other recovery paper, or run"
 					: "Otherwise, run";
 
 	if (paper_of(folder) == PAPER_OWNS) /* The same words open the user's other folders. */
@@ -107,7 +108,7 @@ static void check_revocable_keys(json_t *problems, const json_t *folder)
 		fix_offer(p, "To make a key that no computer can cancel, run", FIX_OWNER_KEY,
 			  field_text(folder, "name"));
 	else
-		problem_fix(p, "Once all members are upgraded, run on the longest-serving admin",
+		problem_fix(p, "Once all computers are upgraded, run on the longest-serving admin",
 			    "peerfs recovery --print --owner %s",
 			    output_quote(field_text(folder, "name")));
 }
@@ -118,10 +119,10 @@ static void check_new_key(json_t *problems, const json_t *folder)
 
 	if (!field_flag(owner, "new"))
 		return;
-	json_t *p = problem_add(problems, PROBLEM_NEW_OWNER_KEY,
-				"%s has made %s%s the folder's owner key", field_text(owner, "by"),
-				paper_of(folder) == PAPER_OWNS ? "your recovery paper " : "",
-				field_text(owner, "name"));
+	json_t *p = problem_add(
+		problems, PROBLEM_NEW_OWNER_KEY,
+		"%s has made %s recovery paper %s the folder's owner", field_text(owner, "by"),
+		paper_of(folder) == PAPER_OWNS ? "your" : "the", field_text(owner, "name"));
 
 	problem_explain(p, "No computer can revoke it. Its ID is %.16s.", field_text(owner, "id"));
 	if (paper_of(folder) == PAPER_OWNS) /* The user has made it on one of their computers. */

@@ -10,10 +10,10 @@ void show_paper_diagnose(json_t *problems, const json_t *folder)
 {
 	if (paper_verdict_parse(field_text(folder, "paper")) != PAPER_FORMER_OWNS)
 		return;
-	json_t *p =
-		problem_add(problems, PROBLEM_FORMER_PAPER,
-			    "the owner key is still %s, the recovery paper that you have replaced",
-			    field_text(json_object_get(folder, "owner_key"), "name"));
+	json_t *p = problem_add(
+		problems, PROBLEM_FORMER_PAPER,
+		"the folder's owner is still %s, the recovery paper that you have replaced",
+		field_text(json_object_get(folder, "owner_key"), "name"));
 
 	problem_explain(p, "Its words control this folder, and your new one may not open it.");
 	problem_fix(p, "With the old words, run", "peerfs recovery --paper");

@@ -29,8 +29,8 @@ static const struct risk {
 	const char *label, *command; /* of the fix, or NULL */
 } risks[] = {
 	{"no_reader", "only this computer can open new saves",
-	 "The other members store such a file only sealed. Print a recovery paper, or add another "
-	 "computer of yours to the folder, with peerfs 0.11.0 or later.",
+	 "The other computers store such a file only sealed. Print a recovery paper, or add "
+	 "another computer of yours to the folder, with peerfs 0.11.0 or later.",
 	 "Run", PRINT_PAPER},
 	{"too_large", "no second copy, because the limit is 56 KiB",
 	 "Split the file. " SHARE_OR_IGNORE, nullptr, nullptr},
@@ -431,10 +431,9 @@ void show_personal_why(const json_t *answer)
 		"To share it, run: "
 		"peerfs ignore apply %s",
 		output_quote(field_text(answer, "path")));
-	output_say(
-		"  the members store a sealed copy of each new save, which only this computer%.*s "
-		"can open",
-		(int)names.len, names.at ? (const char *)names.at : "");
+	output_say("  the other computers store a sealed copy of each new save, which only this "
+		   "computer%.*s can open",
+		   (int)names.len, names.at ? (const char *)names.at : "");
 	if (versions)
 		output_say("  %s. For a list, run: peerfs versions %s",
 			   format_count(versions, "copy exists", "copies exist").text,

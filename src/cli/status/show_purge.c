@@ -138,8 +138,8 @@ static void add_older_member(json_t *problems, const json_t *plan, const json_t 
 
 	if (field_flag(member, "self"))
 		problem_explain(p, "An earlier gc has dropped their names, but had to keep the "
-				   "versions, for example because a member was not connected. The "
-				   "other members may have to run gc again afterwards.");
+				   "versions, for example because a computer was not connected. "
+				   "The other computers may have to run gc again afterwards.");
 	else
 		problem_explain(p,
 				"This computer's history begins at that time. Run the purge on an "
@@ -388,9 +388,9 @@ static const char *step_text(const json_t *purge)
 		{"history", "erasing the history"},
 		{"file_open", "waiting until a program closes a purged file"},
 		{"contents", "freeing the contents"},
-		{"unread", "waiting for data from another member"},
-		{"members", "waiting for the other members"},
-		{"lists", "asking the members which contents are in use"},
+		{"unread", "waiting for data from another computer"},
+		{"members", "waiting for the other computers"},
+		{"lists", "asking the computers which contents are in use"},
 		{"recent_writes", "erasing the recent writes"},
 		{"packs", "overwriting the freed contents"},
 		{"bucket", "rewriting the bucket"},
@@ -412,8 +412,8 @@ static void add_absent(json_t *problems, const json_t *member, const char *folde
 			    wording_member(member));
 
 	problem_explain(
-		p, "The purge continues when it next connects. If the members meet only through a "
-		   "helper, each must connect several times. If you retire it instead, the purge "
+		p, "The purge continues when it next connects. If the computers meet only through "
+		   "a helper, each must connect several times. If you retire it instead, the purge "
 		   "finishes without it, and nothing is erased on that computer.");
 	fix_offer(p, "If it is gone for good, an admin can give up what only it has", FIX_RETIRE,
 		  wording_member_word(member, NULL).text, folder);
@@ -501,12 +501,12 @@ static void add_leftover(json_t *problems, const char *object, const char *folde
 static void add_awaited(json_t *problems, const char *path, const char *folder)
 {
 	json_t *p = problem_add(problems, PROBLEM_PURGE,
-				"a purge waits for another member to send a part of %s",
+				"a purge waits for another computer to send a part of %s",
 				output_quote(path));
 
 	problem_explain(p, "The file may reuse contents of the purged files. The purge continues "
-			   "when a member that has that part connects. If no member can read the "
-			   "file, remove it and purge it too.");
+			   "when a computer that has that part connects. If no computer can read "
+			   "the file, remove it and purge it too.");
 	fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 }
 
@@ -516,22 +516,21 @@ static void add_awaited_history(json_t *problems, const char *path, const char *
 				"a purge waits for a part of a deleted or replaced version of %s",
 				output_quote(path));
 
-	problem_explain(
-		p, "That version may reuse contents of the purged files. The purge continues "
-		   "when all members have connected. If they meet only through a helper, purge "
-		   "that path too, which gives up its history.");
+	problem_explain(p, "That version may reuse contents of the purged files. The purge "
+			   "continues when all computers have connected. If they meet only through "
+			   "a helper, purge that path too, which gives up its history.");
 	fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 }
 
 static void add_duplicate(json_t *problems, const char *path)
 {
 	json_t *p = problem_add(problems, PROBLEM_PURGE,
-				"a purge waits for a duplicate of %s that no member can read",
+				"a purge waits for a duplicate of %s that no computer can read",
 				output_quote(path));
 
 	problem_explain(p, "The same contents were saved twice, and the computer with the "
 			   "duplicate has left the folder or lost it. Invite that computer again, "
-			   "or copy the file and rename the copy over it. If no member can read "
+			   "or copy the file and rename the copy over it. If no computer can read "
 			   "the file either, you can remove it instead. The purge then continues.");
 }
 
@@ -539,7 +538,7 @@ static void add_lost(json_t *problems, const char *path)
 {
 	json_t *p =
 		problem_add(problems, PROBLEM_PURGE,
-			    "a purge waits for %s, which no member can read", output_quote(path));
+			    "a purge waits for %s, which no computer can read", output_quote(path));
 
 	problem_explain(
 		p,
@@ -618,20 +617,20 @@ static void add_own_obstacle(json_t *problems, const json_t *purge, const char *
 	} else if (field_is(purge, "step", "unread")) {
 		problem_explain(p, "This computer lacks a part of the history or of a large file, "
 				   "so it cannot tell which contents are still in use. The purge "
-				   "continues when a member that has that part connects.");
+				   "continues when a computer that has that part connects.");
 		fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 	}
 }
 
 static void add_unreported(json_t *problems, uint64_t count)
 {
-	json_t *p =
-		problem_add(problems, PROBLEM_PURGE,
-			    "this computer cannot tell whether %s finished the last purge",
-			    format_count(count, "absent member has", "absent members have").text);
+	json_t *p = problem_add(
+		problems, PROBLEM_PURGE,
+		"this computer cannot tell whether %s finished the last purge",
+		format_count(count, "absent computer has", "absent computers have").text);
 
 	problem_explain(p, "That is normal after a recovery from a bucket, which does not record "
-			   "it. A member reports it when it connects.");
+			   "it. A computer reports it when it connects.");
 	problem_fix(p, "To remove a lost computer, run", "peerfs revoke DEVICE");
 }
 
@@ -754,7 +753,7 @@ static const char *progress_text(const json_t *purge, const json_t *member)
 	if (field_flag(member, "self") || field_is(purge, "step", "checkpoint"))
 		return step_text(purge);
 	if (field_flag(member, "helper") && !are_only_helpers_left(purge))
-		return "waiting for the other members";
+		return "waiting for the other computers";
 	return "not finished. To see why, run there: peerfs status";
 }
 

@@ -394,7 +394,7 @@ static void check_pinned(json_t *problems, const json_t *folder)
 				count == 1 ? "a pinned file is" : "pinned files are",
 				json_string_value(list));
 
-	fix_offer(p, "When a member is connected, run", FIX_WAIT_PULLED,
+	fix_offer(p, "When a computer is connected, run", FIX_WAIT_PULLED,
 		  field_text(folder, "name"));
 }
 

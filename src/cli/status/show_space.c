@@ -582,7 +582,7 @@ static void print_unread(const json_t *retained, const char *folder)
 		return;
 	output_say("  not freed: %s %s", format_bytes(bytes).text,
 		   field_flag(retained, "awaits_history")
-			   ? "stays until this computer has fetched the history, and all members "
+			   ? "stays until this computer has fetched the history, and all computers "
 			     "have confirmed the changes in the checkpoint that it loaded"
 			   : "may belong to versions that no connected computer can describe");
 	output_say("    To see who is connected: peerfs status %s", output_quote(folder));
@@ -597,12 +597,12 @@ static void print_unreadable(const json_t *retained)
 	if (!bytes)
 		return;
 	if (!*path) {
-		output_say("  not freed: %s stays until all members have confirmed that an "
+		output_say("  not freed: %s stays until all computers have confirmed that an "
 			   "unreadable file was removed or replaced",
 			   format_bytes(bytes).text);
 		return;
 	}
-	output_say("  not freed: %s may be part of %s, which no member can read",
+	output_say("  not freed: %s may be part of %s, which no computer can read",
 		   format_bytes(bytes).text, output_quote(path));
 	output_say("    To get the file back: invite the computer that wrote it again");
 	output_say("    To return to an earlier version: peerfs restore --unreadable FOLDER");
@@ -626,7 +626,7 @@ static void print_unacknowledged(const json_t *folder)
 		return;
 	}
 	if (bytes && !json_array_size(members))
-		output_say("  not freed: %s waits for other members to confirm its removal",
+		output_say("  not freed: %s waits for other computers to confirm its removal",
 			   format_bytes(bytes).text);
 	json_auto_t *problems = json_array();
 
@@ -679,7 +679,7 @@ void show_space_collected(const json_t *folder, bool shortens_history)
 			   "from this computer");
 	if (dry_run && is_helper)
 		output_say(
-			"  a helper finds its garbage only in a real run, by asking the members");
+			"  a helper finds its garbage only in a real run, by asking the computers");
 	print_retained(retained, name);
 	print_unread(retained, name);
 	print_unreadable(retained);

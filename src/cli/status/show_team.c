@@ -23,9 +23,9 @@ static void add_unoffered(const struct handover *h)
 	    json_array_size(json_object_get(h->folder, "adoptions")))
 		return;
 	json_t *p = problem_add(h->problems, PROBLEM_TEAM_HANDOVER,
-				"not offered to the team of \"%s\" yet", h->model);
+				"the team of \"%s\" is not invited yet", h->model);
 
-	problem_fix(p, "To offer it, run", "peerfs create %s %s --like %s", output_quote(h->name),
+	problem_fix(p, "To invite it, run", "peerfs create %s %s --like %s", output_quote(h->name),
 		    mount[0] ? output_quote(mount) : "DIR", output_quote(h->model));
 }
 

@@ -12,7 +12,7 @@ static const char *consequence(const json_t *clock)
 		return "One of the two clocks is wrong, and peerfs cannot tell which. Changes made "
 		       "with the wrong one get wrong dates.";
 	if (field_flag(clock, "corrected"))
-		return "Its changes are dated by the other members' clocks instead.";
+		return "Its changes are dated by the other computers' clocks instead.";
 	return "Its changes get wrong dates.";
 }
 

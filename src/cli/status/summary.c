@@ -51,7 +51,7 @@ static const char *judge_copies(const json_t *safety, const json_t *problems)
 const char *summary_describe_unshared(const json_t *folder)
 {
 	if (json_array_size(json_object_get(folder, "offers_sent")))
-		return "offered, not accepted yet";
+		return "invitation not accepted yet";
 	return field_number(folder, "former_members") ? "no longer shared" : "not shared yet";
 }
 

@@ -287,7 +287,7 @@ static enum exits report_damage(const struct checking *c, uint64_t damaged_bytes
 		return client_fail(EXIT_PARTLY, "the contents of the files above are lost. Restore "
 						"them from a backup, or remove them.");
 	if (c->missing == MISSING_NORMAL)
-		output_say("Members supply the damaged contents once the daemon runs.");
+		output_say("The other computers supply the damaged contents once the daemon runs.");
 	return EXIT_DONE;
 }
 

@@ -94,7 +94,8 @@ static enum exits print_outcome(const char *store, const struct outcome *o, bool
 		   format_count(t->restored, "entry", "entries").text,
 		   format_number(t->awaited).text, format_number(t->lost).text);
 	if (o->is_waiting)
-		output_say("The repair continues when a member connects. Run: peerfs daemon start");
+		output_say(
+			"The repair continues when a computer connects. Run: peerfs daemon start");
 	if (accepts_loss || !(o->has_gap || t->lost))
 		return EXIT_DONE;
 	return client_fail(

@@ -64,7 +64,7 @@ static void draw_folder(struct screen *s, const json_t *folder)
 	const uint64_t others = field_number(folder, "other_members");
 	const uint64_t unsealed = field_number(folder, "files_unsealed");
 	enum colour colour = COLOUR_BOLD;
-	char state[128] = "no other members";
+	char state[128] = "no other computers";
 
 	if (others)
 		(void)snprintf(state, sizeof(state), "%zu of %.20s connected", connected,

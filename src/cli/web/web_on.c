@@ -59,8 +59,8 @@ static enum exits check_folders(const struct call *call)
 		if (is_helper(peers, call->args[i]))
 			return client_fail(
 				EXIT_REFUSED,
-				"cannot serve \"%s\": this computer is a helper, which "
-				"cannot read the files. Run the command on another member.",
+				"cannot serve \"%s\": this computer is a helper, which cannot read "
+				"the files. Run the command on another computer of the folder.",
 				call->args[i]);
 	return x;
 }

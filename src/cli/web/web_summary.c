@@ -204,7 +204,7 @@ static json_t *safety_headline(const json_t *digest, const json_t *folders)
 	if (safe)
 		return label("good", "Everything is safe.");
 	if (any_has(digest, "id", "offer"))
-		return label("note", "An offer is waiting for your answer.");
+		return label("note", "An invitation is waiting for your answer.");
 	return label("note", "Nothing needs attention.");
 }
 

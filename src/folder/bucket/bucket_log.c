@@ -356,7 +356,7 @@ static enum err read_stray(struct bucket_log *l, const struct log_object *stray)
 		return e == ERR_NOENT || e == ERR_VERSION ? ERR_NODATA : e;
 	report(REPORT_WARN,
 	       "%s: a list of changes in the bucket is damaged. It is replaced by the changes that "
-	       "this device has.",
+	       "this computer has.",
 	       host_store(h));
 	e = log_objects_add(&l->obsolete, stray);
 	return e ? e : ERR_NODATA;
@@ -462,8 +462,7 @@ static enum err import_strays(struct bucket_log *l, struct log_objects *strays)
 	if (!l->skipped)
 		l->leftover = strays->at[strays->count - 1]; /* I3 */
 	report(REPORT_WARN,
-	       "%s: %s changes that this device cannot accept yet. They stay in the "
-	       "bucket.",
+	       "%s: %s changes that this computer cannot accept yet. They stay in the bucket.",
 	       host_store(l->host),
 	       format_count(strays->count, "object in the bucket has", "objects in the bucket have")
 		       .text);

@@ -374,8 +374,8 @@ static enum err begin_take_over(struct bucket_mover *m)
 	if (e)
 		return e;
 	report(REPORT_INFO,
-	       "%s: the bucket has objects that this device does not know, as after a restore from "
-	       "a backup. They are being added.",
+	       "%s: the bucket has objects that this computer does not know, as after a restore "
+	       "from a backup. They are being added.",
 	       m->r->store);
 	return ERR_AGAIN;
 }
@@ -829,7 +829,7 @@ static enum err finish_leaving(struct bucket_mover *m)
 		return e;
 	if (e)
 		report(REPORT_WARN,
-		       "%s: all contents are on this device again, but the objects in the bucket "
+		       "%s: all contents are on this computer again, but the objects in the bucket "
 		       "cannot be deleted. Delete them with the provider's tools.",
 		       m->r->store);
 	m->has_counted_versions = false;

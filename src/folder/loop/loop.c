@@ -230,7 +230,7 @@ void loop_announce_name(struct loop *l, struct folder *f)
 	const enum err e = host_step(f->host, &ev);
 
 	if (e && e != ERR_REFUSED)
-		report(REPORT_WARN, "%s: cannot rename this device to \"%s\": %s", f->name, name,
+		report(REPORT_WARN, "%s: cannot rename this computer to \"%s\": %s", f->name, name,
 		       e == ERR_FULL ? "it was renamed too often, or the member list is full"
 				     : err_text(e));
 }
@@ -253,7 +253,7 @@ void loop_announce(struct loop *l, struct folder *f)
 	enum err e = host_step(f->host, &ev);
 
 	if (e)
-		report(REPORT_WARN, "%s: cannot tell the members this device's addresses: %s",
+		report(REPORT_WARN, "%s: cannot tell the others this computer's addresses: %s",
 		       f->name, err_text(e));
 }
 
@@ -576,8 +576,8 @@ enum err loop_discover(struct loop *l, uint16_t udp_port)
 
 	if (e)
 		report(REPORT_WARN,
-		       "cannot use UDP port %u: %s. Devices on the local network may not be found "
-		       "automatically. To add one, run: peerfs peers add HOST",
+		       "cannot use UDP port %u: %s. Computers on the local network may not be "
+		       "found automatically. To add one, run: peerfs peers add HOST",
 		       udp_port, err_text(e));
 	return e;
 }

@@ -146,8 +146,8 @@ static void set_other_version(struct loop *l, struct folder *f, const struct dev
 	host_unlock(f->host);
 	ids_hex((struct bytes){d->b, 8}, id);
 	report(REPORT_WARN,
-	       "%s: cannot connect with \"%s\" (%s): it uses protocol version %u, and this device "
-	       "uses version %u. Upgrade peerfs on %s device",
+	       "%s: cannot connect with \"%s\" (%s): it uses protocol version %u, and this "
+	       "computer uses version %u. Upgrade peerfs on %s computer",
 	       f->name, name, id, version, WIRE_VERSION, version > WIRE_VERSION ? "this" : "that");
 }
 
@@ -391,7 +391,7 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 		loop_unlock(l);
 		loop_offers_note_session(l);
 		if (s->is_unnamed)
-			report(s->log_level, "%s: the device %s %s is %s", s->folder->name,
+			report(s->log_level, "%s: the computer %s %s is %s", s->folder->name,
 			       s->shown.path == LINK_TUNNEL ? "connected through" : "at",
 			       s->shown.addr, name_of(s->folder, &s->who).text);
 		loop_note_seen(l, s, 0);
@@ -489,7 +489,7 @@ static void note_age(struct loop *l, const struct session *s)
 	if (s->is_too_old)
 		report(REPORT_WARN,
 		       "%s: cannot connect with \"%s\": it " FEATURES_TOO_OLD
-		       ". Upgrade peerfs on that device, then run there: peerfs daemon restart",
+		       ". Upgrade peerfs on that computer, then run there: peerfs daemon restart",
 		       f->name, name_of(f, &s->who).text);
 }
 

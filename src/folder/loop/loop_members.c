@@ -137,7 +137,7 @@ static void take_refusal(struct loop *l, struct folder *f, struct bytes notice)
 		return;
 	keep_notice(l, f, notice);
 	report(REPORT_WARN,
-	       "%s: %s refuses this device, because %s has removed it. For what to do, run: "
+	       "%s: %s refuses this computer, because %s has removed it. For what to do, run: "
 	       "peerfs status",
 	       f->name, origin.refused_by, origin.author);
 }
@@ -153,7 +153,7 @@ static void take_removal_notice(struct loop *l, struct folder *f, struct bytes n
 		return;
 	keep_notice(l, f, notice);
 	report(REPORT_WARN,
-	       "%s: this device was %s, so it no longer sends or receives changes. For what to "
+	       "%s: this computer was %s, so it no longer sends or receives changes. For what to "
 	       "do, run: peerfs status",
 	       f->name, told == REMOVAL_REVOKED ? "revoked" : "retired");
 }
@@ -209,7 +209,7 @@ static void take_duplicate_warning(struct loop *l, struct folder *f, struct byte
 	if (text.len < sizeof(addresses) && member_addresses_ok(text))
 		memcpy(addresses, text.at, text.len);
 	if (!duplicates_is_raised(&state, now))
-		report_duplicate(f, self, "this device", addresses);
+		report_duplicate(f, self, "this computer", addresses);
 	duplicates_raise(&state, addresses, now);
 	store_duplicates(l, f, self, &state);
 }

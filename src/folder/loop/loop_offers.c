@@ -84,15 +84,16 @@ static void refuse(struct loop *l, const struct session *s, enum offer_verdict v
 		const char *text;
 	} refusals[OFFER_VERDICTS] = {
 		[OFFER_STRANGER] = {REFUSE_STRANGER,
-				    "the device shares no other folder with this admin"},
-		[OFFER_REVOKED] = {REFUSE_REVOKED, "the device was revoked in another folder"},
-		[OFFER_ENDED] = {REFUSE_ENDED, "the device's access has ended in every folder that "
-					       "it shares with this admin"},
+				    "the computer shares no other folder with this admin"},
+		[OFFER_REVOKED] = {REFUSE_REVOKED, "the computer was revoked in another folder"},
+		[OFFER_ENDED] = {REFUSE_ENDED, "the computer's access has ended in every folder "
+					       "that it shares with this admin"},
 	};
 	struct wr w = {0};
 
 	assert(refusals[verdict].text);
-	report(REPORT_WARN, "%s: refused a device that asked to join with an offer: %s",
+	report(REPORT_WARN,
+	       "%s: refused a computer that asked to join with a direct invitation: %s",
 	       s->folder->name, refusals[verdict].text);
 	wire_encode(&w, &(struct wire_message){.type = WIRE_REFUSE,
 					       .refuse = {(uint8_t)refusals[verdict].code,

@@ -137,8 +137,8 @@ void presence_save_notice(const struct presence *p)
 				   : fdio_replace(dir, NOTICE_FILE, presence_notice(p), 0600);
 
 	if (e)
-		report(REPORT_WARN, "%s: cannot record that this device was removed: %s", p->store,
-		       err_text(e));
+		report(REPORT_WARN, "%s: cannot record that this computer was removed: %s",
+		       p->store, err_text(e));
 }
 
 struct duplicates presence_duplicates(const struct presence *p, const struct device_id *d)

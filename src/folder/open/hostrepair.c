@@ -383,8 +383,8 @@ struct device_id hostrepair_inherit_duty(struct host *h, const char *store)
 	host_unlock(h);
 	if (was_keeper && host_step(h, &keep))
 		report(REPORT_WARN,
-		       "%s: this was a keeper's store, but this device cannot become a keeper in "
-		       "its role",
+		       "%s: this store was a full copy, but this computer cannot keep one in its "
+		       "role",
 		       store);
 	return is_unknown ? (struct device_id){{0}} : local.device;
 }

@@ -1294,11 +1294,10 @@ static void report_lost_base(struct content *c, struct step *s, struct work *w)
 		return;
 	w->reported = ERR_UNREACHABLE;
 	(void)escape_text((struct bytes){w->beside_name, w->beside_len}, name, sizeof(name));
-	step_report(
-		s, true,
-		"%s: this device's edit cannot be saved as a conflict copy: no connected device "
-		"has the parts of the file that it did not change. It will be retried",
-		name);
+	step_report(s, true,
+		    "%s: this computer's edit cannot be saved as a conflict copy: no connected "
+		    "computer has the parts of the file that it did not change. It will be retried",
+		    name);
 }
 
 void content_settled(struct content *c, struct step *s, uint64_t work, enum err err)

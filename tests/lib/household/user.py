@@ -49,7 +49,7 @@ def applies(house, computer, fix):
         return bool(named(house.discarded, command))
     if command.startswith("peerfs leave"):
         return computer.is_lost
-    if re.search("gone for good|If no member has", text):
+    if re.search("gone for good|If no computer has", text):
         return bool(house.discarded)
     if re.match(r"peerfs (keep \S+ all|pin) ?", command):
         return computer.kind != "laptop"  # its disk is too small

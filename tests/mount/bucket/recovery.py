@@ -212,7 +212,7 @@ def from_a_truncated_log(make, role):
     assert answer["complete"] and ("history_start_ms" in answer) == (role == "helper")
     assert ("the history begins at" in spare.recover()) == (role == "helper")
     text = " ".join(spare.run("status").split())
-    assert "cannot tell whether 2 absent members have finished the last purge" in text, text
+    assert "cannot tell whether 2 absent computers have finished the last purge" in text, text
     assert "purge waits" not in text, text
     assert sorted(os.listdir(spare.dir)) == ["edited", "later"]
     check_files(spare, files)

@@ -61,7 +61,7 @@ def a_new_folder_passes(make):
     a.await_keeper()
     a.run("wait", "--copies", "1")
     assert not failures(a) and not failures(b)
-    assert "ok:      1 of 1 other member is reachable" in a.run("doctor")
+    assert "ok:      1 of 1 other computer is reachable" in a.run("doctor")
     b.stop()
     assert "the full copy on beta is not connected, last seen" in await_problem(
         a, "member_absent", "note")["text"]

@@ -234,7 +234,7 @@ def hand_down_the_desktop(home):
     home.check("spare", "nas")
 
     plan = home.machines["desktop"].start("peerfs create ~/Homework")
-    assert "Offered" not in plan.plan() and home.papers[0] not in plan.plan()
+    assert "Invited" not in plan.plan() and home.papers[0] not in plan.plan()
     plan.answer("n").finish(1)
 
 

@@ -24,7 +24,7 @@ def as_script(device, *args, **options):
 def own_computers(device):
     """Return the computers that a new folder would be offered to."""
     creating = Terminal(device, "create", "probe", device.dir + "-probe")
-    names = re.findall(r"Offered to (.*)", creating.plan())
+    names = re.findall(r"Invited +(.*)", creating.plan())
     creating.answer("n").finish(1)
     return names
 
@@ -39,7 +39,7 @@ def enter_adopts_for_create_but_not_for_join(make):
     joining = Terminal(b, "join", a.run("invite", "team", "--print").strip(), b.dir)
     question = joining.answer("", "", "what?", "99").question()
     assert f'share your files in {b.dir} with all members of "team"' in question
-    assert f"stay private in {b.dir}" in joining.answer("n").plan()
+    assert f"stay on this computer, in {b.dir}" in joining.answer("n").plan()
     joining.answer("").finish()
     assert b.status("team")["mount"] == b.dir + "-2"
     assert os.listdir(b.dir) == ["diary"] and not os.path.exists(aside(b))
@@ -104,7 +104,7 @@ def the_inviter_is_trusted_only_after_a_yes(make):
         assert sorted(own_computers(joiner))[:1] == expected
     assert sorted(own_computers(a)) == ["beta, as admin", "gamma, as admin"]
     said = as_script(a, "create", "script", a.dir + "-script", "--keep").finish()
-    assert said.count("offered") == said.count("was not offered") == 2
+    assert said.count("was not shared") == 2 and "invited" not in said
     creating = Terminal(a, "create", "pics", a.dir + "-pics").change("beta").answer("")
     assert "gamma" in (said := creating.finish().split("[Y/n]")[-1]) and "beta" not in said, said
 
@@ -159,7 +159,7 @@ def the_page_may_be_confirmed_before_the_plan(make):
 @pytest.mark.slow(2)
 def a_later_folder_says_what_it_lacks(make):
     a, b = make("alpha"), make("beta")
-    not_offered = "was not offered"
+    not_offered = "was not shared"
 
     def create(name, *options):
         return Terminal(a, "create", name, f"{a.dir}-{name}", *options).answer("")

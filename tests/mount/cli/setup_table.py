@@ -115,7 +115,8 @@ def create_proposes_only_an_offer_from_an_own_computer(make):
     words = "create", "pics", b.dir + "-pics", "--adopt"
     creating = Terminal(b, *words)
     assert "Create the folder" in creating.plan()
-    assert "alpha, which is not one of your own computers, offers" in creating.answer("n").finish(1)
+    said = creating.answer("n").finish(1)
+    assert "alpha, which is not one of your own computers, invites you" in said
     b.run("own", "alpha", "yes")
     assert "Create the folder" in (creating := Terminal(b, *words).answer("n")).plan()
     creating.answer("n").finish(1)
@@ -147,7 +148,7 @@ def a_plan_that_is_shown_fits(make, command, files, outcome):
     if outcome == "refused":
         assert "Go ahead" not in (text := start().finish(None)) and "free space" in text
     elif outcome == "left out":
-        assert "stay private" in start().accept_defaults().finish()
+        assert "stay on this computer" in start().accept_defaults().finish()
         assert a.status()["mount"] == place + "-2"
     elif outcome == "moved":
         asking = start().answer("", "ok")

@@ -192,7 +192,7 @@ def paused_and_limited(make):
     expect(b, "paused", "Run: peerfs resume docs", "transfers have a rate limit")
     assert list(problems(b)) == ["paused", "rate_limit", "single_admin"]
     assert b.run("why", b.dir).count("peerfs resume docs") == 1
-    expect(a, "offline", "no other member is connected")
+    expect(a, "offline", "no other computer is connected")
     fix(b, "paused")
     expect(b, "up to date")
 

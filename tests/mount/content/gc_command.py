@@ -134,7 +134,7 @@ def names_a_file_that_only_a_retired_member_can_describe(make):
     kept = gc(a, "--older-than", "0", code=3)["retained"]
     assert kept["unreadable"] >= len(data) and kept["unreadable_file"] == "copy", kept
     text = a.run("gc", "--older-than", "0", code=3)
-    assert "may be part of copy, which no member can read" in text, text
+    assert "may be part of copy, which no computer can read" in text, text
     assert "remove or replace the file" in text, text
 
     os.unlink(a.path("copy"))

@@ -53,7 +53,7 @@ def a_small_laptop_relies_on_the_server(make):
     laptop.run("evict", "docs", code=13)
     eventually(lambda: not server.status()["keeps"], what="the withdrawal")
     server.run("leave", "docs", code=13)
-    assert "no connected member has" in server.error
+    assert "no connected computer has" in server.error
     assert all(read(laptop.path(name)) == contents for name, contents in files.items())
 
 

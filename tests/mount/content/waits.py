@@ -174,7 +174,7 @@ def the_last_member_names_the_lost_files(make):
     b.stop()
     a.run("retire", "beta", "--force")
     a.run("wait", "--pulled", code=4)
-    assert 'that only a removed computer had: "report". No other member' in a.error, a.error
+    assert 'that only a removed computer had: "report". No other computer' in a.error, a.error
     os.unlink(a.path("report"))
     eventually(lambda: a.status()["verdict_text"] == "no longer shared", what="the verdict")
 

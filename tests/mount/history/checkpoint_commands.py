@@ -36,7 +36,7 @@ def gc_makes_a_checkpoint_and_truncates_by_its_retention(make):
     assert "of changes since the last checkpoint" in a.run("status", "--verbose", "docs")
     assert 'peerfs_checkpoint_log_bytes{folder="docs"} 0\n' in a.run("metrics")
     assert not gc(a)["made"]
-    assert "waiting for the members" not in a.error, a.error  # gc announces a stalled wait
+    assert "waiting for the computers" not in a.error, a.error  # gc announces a stalled wait
 
     change(a)
     text = a.run("gc", "docs", "--older-than", "0")
@@ -96,7 +96,7 @@ def gc_does_not_wait_for_an_absent_member(make):
     change(a)
     text = a.run("gc", "docs")
     assert "not truncated: beta is not connected" in text and "next connects" in text, text
-    assert "waiting for the members" not in a.error, a.error  # gc announces a stalled wait
+    assert "waiting for the computers" not in a.error, a.error  # gc announces a stalled wait
     assert "not truncated, because beta is not connected" in a.run("status", "--verbose", "docs")
     b.start()
     eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
@@ -114,7 +114,7 @@ def gc_does_not_wait_for_a_keeper_whose_folder_has_stopped(make):
                what="the keeper's report")
     text = a.run("gc", "docs", "--older-than", "0")
     assert "not truncated: beta has not" in text, text
-    assert "waiting for the members" not in a.error, a.error
+    assert "waiting for the computers" not in a.error, a.error
     os.rename(store_of(b) + "-lost", store_of(b))
     b.run("daemon", "restart")
     eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
@@ -131,7 +131,7 @@ def gc_does_not_wait_if_no_member_has_connected_since_the_start(make):
     change(a)
     text = a.run("gc", "docs")
     assert "not truncated: beta is not connected" in text, text
-    assert "waiting for the members" not in a.error, a.error
+    assert "waiting for the computers" not in a.error, a.error
     b.start()
     eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
 

@@ -372,7 +372,7 @@ def waits_for_an_edit_of_a_member_that_is_retired_meanwhile(make, remedy):
     a.run("retire", "beta", "docs")
     unreadable = purge(a, "file", "--yes", code=3)["purge"]["unreadable"]
     assert unreadable == {"path": "file", "why": "lost"}
-    assert "a purge waits for file, which no member can read" in a.run("status", code=None)
+    assert "a purge waits for file, which no computer can read" in a.run("status", code=None)
 
     if remedy == "invite":
         b.start()
@@ -491,7 +491,7 @@ def waits_for_a_program_that_has_the_file_open(make):
         os.unlink(a.path(NAME))
         text = a.run("purge", a.path(NAME), "--yes", code=3)
         assert "closes a purged file" in text, text
-        assert "vault: waiting for the other members" in text, text
+        assert "vault: waiting for the other computers" in text, text
         assert held.read() == contents
     eventually(lambda: a.status()["purge"]["done"], what="the purge")
     check_no_traces(search, a)

@@ -780,7 +780,7 @@ def edit_without_base(make, cached):
 def lost_base(make):
     """The log names an edited file whose unchanged parts no device has any more."""
     _, b = edit_without_base(make, cached=1 << 20)
-    eventually(lambda: "large: this device's version is incomplete" in b.log_text(), what="the log")
+    eventually(lambda: "large: this computer's version is incomplete" in b.log_text())
     [name] = [name for name in os.listdir(b.dir) if name.startswith("large (conflict beta ")]
     with open(b.path(name), "rb", buffering=0) as f:
         assert f.read(7) == b"offline"
@@ -789,7 +789,7 @@ def lost_base(make):
 def stuck_draft(make):
     """An edit that can never become a version is named too, and holds up nothing else."""
     a, b = edit_without_base(make, cached=0)
-    eventually(lambda: "large: this device's edit cannot be saved" in b.log_text(), what="the log")
+    eventually(lambda: "large: this computer's edit cannot be saved" in b.log_text())
     write(b.path("later"), b"later")
     eventually(lambda: read(a.path("later")) == b"later", what="a later change")
 

@@ -86,7 +86,7 @@ def the_admin_has_the_paper(make, asked):
         Terminal(desktop, "revoke", "laptop").answer("y", "y").finish()
     else:
         desktop.run("revoke", "laptop", "--yes")
-        assert f"made {name_of(paper)} the owner key" in desktop.error
+        assert f"made the recovery paper {name_of(paper)} the owner" in desktop.error
         eventually(lambda: WARNING in problems(nas), what="the warning")
         nas.run("approve", name_of(paper), code=9)
         apply_fix(desktop, problems(desktop)[WARNING]["fixes"][0])

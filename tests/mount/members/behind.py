@@ -201,8 +201,9 @@ def a_team_is_told_what_it_did(make):
     laptop.join(ann.invite())
     create(ann, "plans")
     ann.run("invite", "plans", "--to", "laptop")
-    assert "offered to laptop" in ann.run("invite", "--list")
-    assert ('withdrew the offer of "plans" to laptop. To offer it again, run: peerfs invite plans '
+    assert "sent to laptop" in ann.run("invite", "--list")
+    assert ('cancelled the invitation to "plans" for laptop. To send it again, run: '
+            'peerfs invite plans '
             "--to laptop") in ann.run("invite", "--all", "--revoke")
 
     for device, is_told in (bob, False), (laptop, True):

@@ -150,7 +150,7 @@ def a_colleague_has_no_trace_of_the_past_or_the_secrets(make):
                  f"1 file that git ignores: shop/{MARK}.db", f"1 file in the trash: {MARK}.txt",
                  "Share these too? [y/N]"):
         assert line in said, said
-    assert "These stay private: " in said
+    assert "The guest does not get these: " in said
     bob = join(make, said)
     expected = {**SHOP, "plan": b"plan", "notes": b"agenda", "report": b"report"}
     eventually(lambda: contents(bob.dir) == expected)
@@ -235,7 +235,7 @@ def an_interrupted_create_offers_no_secret(make, finishes_with):
                  code=PARTLY)
     said = desk.error if finishes_with == "advice" else Terminal(desk, *words).finish(PARTLY)
     assert not desk.status()["offers_sent"]
-    said = finish(Typed(desk, *re.search("To offer it, run: peerfs (.*)", said)[1].split())).text
+    said = finish(Typed(desk, *re.search("To share it, run: peerfs (.*)", said)[1].split())).text
     assert "1 .env file: .env" in said
     eventually(lambda: [offer["folder"] for offer in bob.status()["offers"]] == ["docs-shared"])
     assert not desk.status()["offers_sent"]

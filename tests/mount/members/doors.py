@@ -282,7 +282,7 @@ def a_later_folder_is_offered_to_her_server(make):
             desk.run("keep", name, "all", "--helper", server.name)
     desk.run("create", "script", desk.path("script"))
     creating = Terminal(desk, "create", "pics", desk.path("pics"))
-    assert sorted(re.findall("Offered to (.*)", creating.plan())) == [
+    assert sorted(re.findall("Invited +(.*)", creating.plan())) == [
         "relay, as helper", "vps, as helper"]
     text = creating.accept_defaults().finish()
     eventually(lambda: [offer["folder"] for offer in vps.status()["offers"]] == ["pics"])

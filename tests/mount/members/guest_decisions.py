@@ -275,7 +275,7 @@ def any_admin_releases_what_only_its_past_holds_back(make):
     os.rename(s.ours("z.part"), s.ours("z"))
     eventually(lambda: s.state()["earlier_count"] == 1 and read(s.theirs("z")))
     assert not os.path.exists(s.theirs("a b.pdf"))
-    eventually(lambda: "was once ignored" in bob.run("why", bob.path("job/a b.pdf"), code=None))
+    eventually(lambda: "once had to stay" in bob.run("why", bob.path("job/a b.pdf"), code=None))
     bob.run("invite", "--release", bob.path("job/a b.pdf"), code=REFUSED)
     ann.run("role", "bob", "admin")
     cure(bob, "guest_held", "note")

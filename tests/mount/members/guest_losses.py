@@ -325,7 +325,7 @@ def a_held_back_file_keeps_the_folder_but_not_the_guests_access(make):
     put(dan.dir, {"run.log": b"log", "final": b"final"})
     nas.run("retire", "dan")
     eventually(lambda: dan.status()["retired"])
-    await_unfinished(nas, "1 private path that never crossed")
+    await_unfinished(nas, "1 path that never crossed")
     await_unfinished(ann, "never crossed: run.log")
     ann.run("until", "dan", "never", code=REFUSED)
     ann.run("retire", "dan", "logo-shared")
@@ -426,7 +426,7 @@ def a_keeper_takes_and_drops_only_the_guests_folder_unasked(make):
     ann, nas, dan = studio(make, keeps_offers=False)
     ann.run("create", "other", ann.dir + "-other")
     ann.run("invite", "other", "--to", "nas")
-    eventually(lambda: 'offers the folder "other"' in nas.run("status"))
+    eventually(lambda: 'invites you to the folder "other"' in nas.run("status"))
     nas.run("join", "--decline", "other")
     nas.stop()
     nas.start()
@@ -507,5 +507,5 @@ def the_invitation_names_private_files_that_peerfs_ignores(make):
     put(ann.dir, {".peerfsignore": b".env\nlocal\n", "local": b"outside"})
     put(ann.path("logo"), {"brief": b"b", ".env": b"e", "sub/local": b"l", ".env.prod": b"p"})
     ann.run("invite", ann.path("logo"), "--guest", "--print")
-    named = ann.error.split("These stay private: ")[1].splitlines()[0]
+    named = ann.error.split("The guest does not get these: ")[1].splitlines()[0]
     assert sorted(named.split(", ")) == [".env", ".env.prod", "sub/local"]

@@ -165,7 +165,7 @@ def retire_brings_in_the_rest_and_the_nas_forgets_the_folder(make):
     fred = guest(make, ann, "--for", "fred")
     eventually(lambda: "acme-shared" in folders(nas) and nas.status("acme-shared")["keeps"])
     assert owners(ann)["acme-shared"] == owners(ann)["docs"] is not None
-    eventually(lambda: "keeps the offered folder" in nas.log_text())
+    eventually(lambda: "keeps the new folder" in nas.log_text())
     assert not os.listdir(kept)
     eventually(lambda: "acme-shared" not in nas.run("status"))
 
@@ -179,7 +179,7 @@ def retire_brings_in_the_rest_and_the_nas_forgets_the_folder(make):
     assert ann.code and "have not crossed" in ann.error and shares(ann) == [("fred", "active")]
     os.chmod(ann.path("acme"), 0o755)
     ann.run("retire", "fred")
-    assert "never crossed: .peerfsignore" in ann.error and "peerfs leave" not in ann.error
+    assert "stayed on his side: .peerfsignore" in ann.error and "peerfs leave" not in ann.error
     assert read(ann.path("acme", "last")) == b"last" and folders(ann) == ["docs"]
     eventually(lambda: fred.status()["retired"] and folders(nas) == ["docs"])
 
@@ -341,7 +341,7 @@ def the_page_invites_a_guest_to_a_directory_and_ends_the_share(make):
         eventually(lambda: read(fred.path("brief")) == b"brief")
         close(browser)
         browser.wait_for("Shared with the guest fred until 2099-03-31", ".guests")
-        browser.wait_for("no change is waiting to be exchanged", ".guests")
+        browser.wait_for("no change is waiting to cross", ".guests")
         assert "acme-shared" not in " ".join(browser.texts(".folders"))
         look(browser, "guests")
         browser.activate("Last day: fred")
@@ -349,7 +349,7 @@ def the_page_invites_a_guest_to_a_directory_and_ends_the_share(make):
         browser.activate("Set the date")
         browser.wait_for("Shared with the guest fred until 2099-06-30", ".guests")
         browser.activate("Make a member: fred")
-        browser.activate("Send the offer")
+        browser.activate("Send the invitation")
         eventually(lambda: fred.json("status")["folders"][0]["offers"])
         browser.answer("Show the recovery paper now?", "No")
         browser.activate("Done")

@@ -140,7 +140,7 @@ def removed(make):
     assert (c.status()["revoked"], c.status()["retired"]) == (False, True)
     assert os.listdir(b.dir) == ["offline"] and read(b.path("offline")) == b"only here"
     assert members(b)["alpha"]["name"] == "alpha" and members(b)["gamma"]["role"] == "writer"
-    assert read(b.log).count(b"this device was revoked") == 1
+    assert read(b.log).count(b"this computer was revoked") == 1
 
 
 def cloned(make):

@@ -135,7 +135,7 @@ def append_elsewhere(make):
 def leave_fetches_a_missing_chunk_list(make):
     a, b, contents = append_elsewhere(make)
     b.run("leave", "docs", code=13)
-    assert "1 file is on no other connected member" in b.error, b.error
+    assert "1 file is on no other connected computer" in b.error, b.error
     assert read(a.path("file")) == contents
     b.run("leave", "docs")
 
@@ -149,7 +149,7 @@ def leave_keeps_the_chunks_that_a_lost_list_may_name(make):
                and os.path.getsize(c.path("file")) == len(contents), what="gamma")
     a.stop()
     b.run("leave", "docs", code=13)
-    assert "no connected member can read file" in b.error, b.error
+    assert "no connected computer can read file" in b.error, b.error
     os.unlink(b.path("file"))
     b.run("leave", "docs")
 

@@ -105,7 +105,7 @@ def the_answer_waives_no_other_check(make):
     assert "Delete" in leaving.question()
     desk.stop()
     eventually(lambda: not lap.connected())
-    assert "no connected member" in leaving.answer("y").finish(LAST_COPY)
+    assert "no connected computer" in leaving.answer("y").finish(LAST_COPY)
     assert_has_stayed(lap)
     assert Terminal(lap, "leave", "docs").question() is None  # It does not ask in vain.
 

@@ -275,7 +275,7 @@ def the_plan_names_the_team_and_an_interruption_is_finished(make):
     bob.run("create", "film", place, "--like", "nothing", code=NO_SUCH)
     terminal = Terminal(bob, "create", "film", place, "--like", "docs", "--keep")
     plan = terminal.plan()
-    assert "Offered to ann, as admin" in plan and "Offered to cat (Cat), as reader, until 2" in plan
+    assert "Invited ann, as admin" in plan and "Invited cat (Cat), as reader, until 2" in plan
     assert 'until an admin of "docs" has joined, and then a writer' in " ".join(plan.split())
     terminal.answer("n").finish(FAILED)
     assert not folder_of(bob, "film") and not folder_of(cat, "film")

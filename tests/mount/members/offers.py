@@ -119,7 +119,7 @@ def an_offer_is_announced_and_can_be_declined(make):
     create(desktop, "pics")
     desktop.run("invite", "pics", "--to", "laptop")
     problem = expect_problem(laptop, "offer")
-    assert problem["text"] == 'desktop offers the folder "pics"'
+    assert problem["text"] == 'desktop invites you to the folder "pics"'
     assert "not one of your own" in problem["detail"]
     assert problem["fixes"][0]["command"] in laptop.run("status")
     desktop.stop()
@@ -338,11 +338,12 @@ def both_sides_of_an_offer_are_worded_plainly(make):
     desktop.run("invite", "pics", "--to", "laptop")
     await_offer(laptop, "pics")
     text = desktop.run("status", "pics")
-    assert "pics: offered, not accepted yet" in text and "peerfs invite" not in text
-    assert "The offer waits for laptop. To accept it, run there: peerfs join --offer pics" in text
-    assert "note:    desktop offers the folder" in laptop.run("status")
+    assert "pics: invitation not accepted yet" in text and "peerfs invite" not in text
+    assert ("The invitation waits for laptop. To accept it, run there: peerfs join --offer pics"
+            in text)
+    assert "note:    desktop invites you to the folder" in laptop.run("status")
     desktop.run("wait", "pics", "--copies", "1", code=4)
-    assert 'no computer has accepted the offer of "pics" yet' in desktop.error
+    assert 'no computer has accepted the invitation to "pics" yet' in desktop.error
 
 
 def own_computers_know_each_other_through_a_confirmed_one(make):

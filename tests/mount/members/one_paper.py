@@ -55,13 +55,13 @@ def a_script_is_told_what_a_typed_command_would_add(make):
     share(desk, lap, "docs", "admin")
     make_own(desk, lap)
     create(desk, "team", "--no-paper", "--to", "none")
-    assert "paper" not in desk.error and "offer" not in desk.error
+    assert "paper" not in desk.error and "To share it" not in desk.error
     create(desk, "pics")
-    advice = re.findall(r"To (?:add|offer) it, run: peerfs (.*)", desk.error)
+    advice = re.findall(r"To (?:add|share) it, run: peerfs (.*)", desk.error)
     assert advice == ["recovery --paper pics", "invite pics --to lap"]
     for command in advice:
         text = desk.run(*command.split())
-    assert owners(desk)["pics"] == key and "to lap as an admin" in text
+    assert owners(desk)["pics"] == key and 'lap to "pics" as an admin' in text
 
 
 @pytest.mark.slow(3)

@@ -198,7 +198,7 @@ def the_words_are_typed_back(make):
     key = name_of(run.finish())
     assert owner_of(desk) == key
     announcement = expect_problem(nas, "new_owner_key")
-    assert announcement["text"] == f"desk has made {key} the folder's owner key"
+    assert announcement["text"] == f"desk has made the recovery paper {key} the folder's owner"
     assert "owner key?" not in Terminal(desk, "recovery", "--print", "docs").finish()
 
 
@@ -226,7 +226,7 @@ def each_device_replaces_a_lost_key(make):
     advice = desk.error
     assert f"--trust {desk.status()['owner_key']['id'][:16]}" in advice
     problem = expect_problem(nas, "other_owner_key", notifications=False)
-    assert problem["text"] == (f"desk trusts the owner key {name_of(paper)}, "
+    assert problem["text"] == (f"desk trusts the recovery paper {name_of(paper)}, "
                                f"and this computer trusts {name_of(lost)}")
     assert f"ID {desk.status()['owner_key']['id'][:16]}," in problem["fixes"][0]["text"]
     # The device that has replaced the key must not advise going back to the lost one.

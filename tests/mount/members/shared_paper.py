@@ -63,7 +63,7 @@ def the_others_are_warned_unless_she_stays(make, command, stays):
     assert WARNING not in problems(desk)
     assert (WARNING in problems(bob)) != stays
     bob.run("retire", "desk", "--force")
-    assert "the owner key, and may have seen its words" in bob.error
+    assert "the owner, and may have seen its words" in bob.error
     assert "and was removed" in problems(bob)[WARNING]["text"]
 
 
@@ -92,9 +92,9 @@ def a_folders_creator_is_not_said_to_have_made_the_paper(make):
     share(laptop, desk, "pics", "admin")
     laptop.stop()
     desk.run("revoke", "laptop", "--yes", "--force")
-    assert f"laptop made {key} the owner key, and may have seen its words" in desk.error
+    assert f"laptop made the recovery paper {key} the owner, and may have seen" in desk.error
     assert 'control "pics".' in desk.error
-    assert f"laptop made your recovery paper {key} the owner key" in problems(desk)[WARNING]["text"]
+    assert f"laptop made your recovery paper {key} the owner" in problems(desk)[WARNING]["text"]
 
 
 @pytest.mark.slow(2)

@@ -105,7 +105,7 @@ def an_old_joiner_keeps_its_invitation(make, release):
     new.create()
     invitation = new.invite()
     old.run("join", invitation, old.dir, code=12)
-    assert "Upgrade peerfs on this device" in old.error
+    assert "Upgrade peerfs on this computer" in old.error
     assert new.status()["members"] == 1 and "old could not join" in new.run("status")
     upgrade(old)
     old.join(invitation)
@@ -127,7 +127,7 @@ def invite_names_an_old_joiner(make, folders):
         old.run("join", code, old.dir, "--at", "127.0.0.1", code=None)
         status, said = inviter.wait(PATIENCE), inviter.stdout.read()
     assert status == 12 and f'"old" cannot join: it {TOO_OLD}' in said, said
-    assert old.code and "Upgrade peerfs on this device" in old.error
+    assert old.code and "Upgrade peerfs on this computer" in old.error
 
 
 @RELEASES

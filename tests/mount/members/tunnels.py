@@ -76,7 +76,7 @@ def leave_and_return(make):
     assert "Turn on device.dht on nas too" in laptop.run("status")
     turn("yes", nas)
     await_member(laptop, nas, dht="yes", route="direct")
-    assert "Away from home, members are found through the BitTorrent DHT" in laptop.run("status")
+    assert "Away from home, computers are found through the BitTorrent DHT" in laptop.run("status")
     assert not reach[nas].secrets and not reach[laptop].secrets
     first, second = (absent_file(nas, laptop, name) for name in ("first", "second"))
 
@@ -137,8 +137,8 @@ def causes(make):
         eventually(lambda: text in nas.run("peers"))
         assert notes(nas) == [f"cannot reach laptop: {text}"] * is_alarm
     reach.script(fake_reach.NO_DHT, dht=fake_reach.UDP_BLOCKED, step=fake_reach.CONTACT)
-    eventually(lambda: notes(laptop) == ["cannot find members away from home: no DHT node answers, "
-                                         "so this network probably blocks UDP or has a "
+    eventually(lambda: notes(laptop) == ["cannot find computers away from home: no DHT node "
+                                         "answers, so this network probably blocks UDP or has a "
                                          "login page"])
     assert examine(laptop)["dht_blocked"]["severity"] == "warning"
     reach.script(fake_reach.NO_RECORD, step=fake_reach.WRITE)
@@ -305,7 +305,7 @@ def not_installed(make):
     device.create()
     turn("yes", device)
     assert "Install the package peerfs-reach" in device.error
-    assert notes(device) == ["cannot find members away from home: peerfs-reach is not installed"]
+    assert notes(device) == ["cannot find computers away from home: peerfs-reach is not installed"]
     assert examine(device)["dht_program"]["severity"] == "warning"
 
 

@@ -164,7 +164,7 @@ def leaving(make):
     b.run("leave", "docs", code=13)
     a.start()
     eventually(lambda: b.connected() == 1, what="a connection")
-    assert "no member has heard" not in b.run("leave", "docs")
+    assert "no other computer has heard" not in b.run("leave", "docs")
     assert roles(a)["beta"] == "none" and not os.path.exists(store) and not os.listdir(b.dir)
     assert not b.json("status")["folders"]
     a.run("retire", "beta", code=10)
@@ -174,7 +174,7 @@ def leaving(make):
     write(b.path("again"), b"x")
     assert set(same(a, b)) == {"mine", "again"}
     away(a)
-    assert "no member has heard" in b.run("leave", "docs", "--force")
+    assert "no other computer has heard" in b.run("leave", "docs", "--force")
 
 
 def two_leave_at_once(make):

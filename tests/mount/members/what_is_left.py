@@ -100,7 +100,7 @@ def own_no_names_each_way_in(make):
     desk.run("invite", "diary", "--to", "beta")
     desk.run("own", "beta", "no")
     assert 'can still read "docs"' in desk.error and "taxes" not in desk.error
-    assert 'can still accept the offer of "diary"' in desk.error
+    assert 'can still accept the invitation to "diary"' in desk.error
     revoke, cancel = advised(desk.error)
     assert revoke == ["revoke", "beta", "docs"]
     desk.run(*cancel)

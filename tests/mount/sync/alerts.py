@@ -137,7 +137,7 @@ def held_changes_are_told(make):
     assert '"alpha" holds' in b.error and "peerfs accept beta docs" in b.error, b.error
     assert "held back by alpha" in b.log_text()
     assert "alpha has quarantined" in b.run("status", code=None)
-    assert "except for members that hold" in b.run("accept", "beta")
+    assert "except on computers that hold" in b.run("accept", "beta")
     assert not alerts(a) and not alerts(b) and held(a) == ["beta"]
     eventually(lambda: not any(p["lacks_bundles"] for p in b.json("peers")["peers"]),
                what="all of beta's changes on alpha")

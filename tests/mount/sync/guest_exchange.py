@@ -94,7 +94,7 @@ def changes_cross_both_ways(make):
             {"path": "both", "text": "a program has the file open for writing", "inward": True}])
         assert s.state()["waiting_since_ms"]
         said = " ".join(s.owner.run("status", code=None).split())
-        assert "cannot be exchanged with the guest fred: both (a program has the file open" in said
+        assert "cannot cross to or from the guest fred: both (a program has the file open" in said
         held.write(b" hers")
     eventually(lambda: len(conflicts(s.owner)) == 1 and conflicts(s.guest) == conflicts(s.owner))
     s.await_equal()

@@ -146,8 +146,8 @@ def stuck_and_held_paths_are_named(make):
         write(s.theirs("both"), b"his")
         await_crossing("stuck", cat, fred)
         assert "both (on nas, a program has the file open" in guest_problems(cat)["guest_stuck"]
-        assert "exchanged: on nas, a program" in cat.run("why", cat.path("shop/both"))
-        assert "cannot be exchanged" in fred.run("why", s.theirs("both"))
+        assert "cannot cross: on nas, a program" in cat.run("why", cat.path("shop/both"))
+        assert "cannot cross to or from" in fred.run("why", s.theirs("both"))
         freeze(s.pid())  # It gets her new file when the contents are out of reach.
         write(s.ours("unseen"), os.urandom(100_000))
         cat.run("keep", "docs", "all")

@@ -26,7 +26,7 @@ def unsent_work_takes_the_tick(make):
     nas.stop()
     await_ready(laptop, "quiet", "Nothing unsent; last contact")
     laptop.run("wait", "docs", "--ready", "--timeout", "0", code=TIMED_OUT)
-    assert "no member has answered. Nothing unsent" in laptop.error
+    assert "no computer has answered. Nothing unsent" in laptop.error
     data = os.urandom(MIB)
     write(laptop.path("report"), data)
     assert ready(laptop)[0] == "stalled"

@@ -25,7 +25,7 @@ def file_names_devices(make):
     a.stop()
     assert a.run("log", "--lines", "all") == a.log_text()
     assert "docs: beta has joined" in a.log_text()
-    assert f"the device at 127.0.0.1:{a.port} is alpha" in b.run("log")
+    assert f"the computer at 127.0.0.1:{a.port} is alpha" in b.run("log")
     assert a.run("log", "-n", "2").splitlines() == a.log_text().splitlines()[-2:]
     assert a.run("log", "-n0") == ""
     with open(a.log, "ab") as log:

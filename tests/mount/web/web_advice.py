@@ -48,7 +48,7 @@ BUTTONS = [
     ("invite docs pics --own", COMPUTERS, ["Add a computer", "[value=own]", "Show a code"]),
     ("invite docs --role=writer --for=Cat", COMPUTERS,
      ["Add a computer", "[value=writer]", "[value=docs]", ("[name=person]", "Cat"), "Show a code"]),
-    ("invite pics --to={lap}", LAP, ["Share a folder", "[value=pics]", "Send the offer"]),
+    ("invite pics --to={lap}", LAP, ["Share a folder", "[value=pics]", "Send the invitation"]),
     ("recovery --print docs", SETTINGS, ["Print a recovery key", "Create a key"]),
     ("recovery --print --owner docs", SETTINGS, ["Print an owner key", ("[name=code]", "words\t")]),
     ("recovery --print --paper --replace", COMPUTERS,

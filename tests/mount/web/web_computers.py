@@ -36,8 +36,8 @@ ADVICE = [
                                 "Run: peerfs peers add HOST", "Run: peerfs doctor"])]
 # A fix that has no button here, and the words that replace its command.
 FIXES = [
-    ("The offer waits for nas. To accept it, run there", "peerfs join --offer Music",
-     "The offer waits for nas. To accept it, choose “Accept” in the overview there."),
+    ("The invitation waits for nas. To accept it, run there", "peerfs join --offer Music",
+     "The invitation waits for nas. To accept it, choose “Accept” in the overview there."),
     ("To use a larger disk, run there", "peerfs store move FOLDER DIR",
      "To use a larger disk, choose “Move to a larger disk” in the overview there."),
     ("To see its limits, run on laptop", "peerfs status",
@@ -158,7 +158,7 @@ def say_whose_it_is(browser, desktop):
     shows(browser, ".settings strong", ["One of your own computers", "Its person has no name"])
     assert own_computers() == ["nas"]
     shows(browser, "#notice .line",
-          ["nas is your own computer. New folders are offered to it as a writer."])
+          ["nas is your own computer. It is invited to new folders as a writer."])
     see(browser, "own-computer")
     browser.activate("It is not mine")
     shows(browser, ".settings strong", ["Not one of your own computers", "Its person has no name"])
@@ -491,7 +491,7 @@ def revoke_with_a_pending_offer(browser, nas):
     """The warning about the folder that was only offered comes before the other remarks."""
     nas.run("create", "Notes", f"{nas.dir}-Notes")
     nas.run("invite", "Notes", "--to", "desktop")
-    browser.wait_for('offers the folder "Notes"')
+    browser.wait_for('invites you to the folder "Notes"')
     go(browser, "nas", "Revoke nas")
     browser.answer('Revoke "nas"', "Yes")
     browser.wait_for("no longer a member of Documents, ", "dialog")
@@ -515,13 +515,13 @@ def an_offer_is_sent_declined_and_accepted(make):
         assert browser.texts("dialog .buttons :enabled") == []
         browser.run("document.querySelectorAll('[name=folder]').forEach((box) => box.click())")
         see(browser, "share-folders")
-        browser.activate("Send the offer")
+        browser.activate("Send the invitation")
         browser.answer("recovery paper", "No")
         browser.activate("Done")
-        eventually(lambda: browser.texts(".devices")[0].count("Offered") == 2, what="both offers")
+        eventually(lambda: browser.texts(".devices")[0].count("Invited") == 2, what="both offers")
         browser.open(receiver.url)
         for name in "Music", "Taxes":
-            browser.wait_for(f'desktop offers the folder "{name}"', ".problem")
+            browser.wait_for(f'desktop invites you to the folder "{name}"', ".problem")
         shows(browser, ".problem button", ["Accept", "Decline"] * 2)
         assert not browser.texts(".problem .scope")
         see(browser, "overview-with-offers")

@@ -156,7 +156,7 @@ def a_leave_that_fails_after_the_unmount_mounts_again(make):
     leaving = Stepped(b, "leave", "docs", "--yes").until(lambda: not mounted(b.dir))
     a.stop()
     eventually(lambda: not b.connected())
-    assert "no connected member" in leaving.finish(13)
+    assert "no connected computer" in leaving.finish(13)
     assert mounted(b.dir) and read(b.path("file")) == b"text"
 
 

@@ -63,7 +63,7 @@ def local_files_are_listed_searched_and_shared(make):
         browser.open(server.url)
         browser.activate("Files")
         shows(browser, ".local .opener", ["Private"])
-        browser.wait_for("local files", ".files")
+        browser.wait_for("files that stay", ".files")
         for width in DESKTOP, PHONE:
             browser.resize(width, 800)
             look(browser, "local-top")
@@ -140,7 +140,7 @@ def a_personal_file_shows_its_sealed_copy(make):
         browser.wait_for("Only those marked “sealed copy” have a second copy.", ".local")
         shows(browser, ".local .badge", ["local", "sealed copy", "local"])
         browser.activate(".env")
-        browser.wait_for("The members store a sealed copy of each save", "dialog")
+        browser.wait_for("The other computers store a sealed copy of each save", "dialog")
         assert "no second copy" not in browser.texts("dialog")[0]
         close(browser)
         browser.activate(".env.large")

@@ -143,7 +143,7 @@ def a_server_is_added_by_its_address(make):
 
         close(browser)
         browser.activate("vps")
-        browser.wait_for("new private folders are offered to it")
+        browser.wait_for("It is invited to store your new folders")
         see(browser, "server")
         browser.activate("Keep a full copy of docs on vps")
         browser.wait_for(": done", "#notice")

@@ -372,7 +372,7 @@ def pin_says_why_nothing_is_fetched(make):
     with Server(b) as server:
         for path in (b.path("dir", "f"), b.path("dir")):
             line = server.act("pin", path=path)["output"][-1]
-            assert "cannot be fetched yet: no other member is connected" in line, line
+            assert "cannot be fetched yet: no other computer is connected" in line, line
         b.run("pause")
         assert "the folder is paused" in server.act("pin", path=path)["output"][-1]
 

@@ -234,11 +234,11 @@ def one_button_trusts_a_new_paper_in_all_folders(make):
     with Server(nas) as server, Browser() as browser:
         browser.resize(PHONE, 800)
         browser.open(server.url)
-        browser.wait_for("Trust that owner key")
+        browser.wait_for("Trust that recovery paper")
         look(browser, "new-paper")
         assert [text for text in browser.texts("button") if "Trust" in text] == [
-            "Trust that owner key"]
-        browser.activate("Trust that owner key")
+            "Trust that recovery paper"]
+        browser.activate("Trust that recovery paper")
         browser.answer("Any holder of that paper", "Yes")
         browser.activate("Done")
     assert owners(nas) == dict.fromkeys(folders, new)

@@ -278,7 +278,7 @@ def set_up(first, second, a, b):
         first.answer("as writer", answer)
         second.wait_for(result, "dialog")
         close(first)
-    second.wait_for("They stay private", ".plan")  # It is another person's folder.
+    second.wait_for("They stay on this computer", ".plan")  # It is another person's folder.
     look(second, "foreign-plan")
     switch(second, "adopt", True)
     switch(second, "keep", False)

@@ -93,7 +93,7 @@ static void test_the_wait_for_members_after_a_load(void **state)
 {
 	(void)state;
 	check("{\"history\": \"complete\", \"awaits_members\": true}", "up_to_date",
-	      "until all members have confirmed");
+	      "until all computers have confirmed");
 }
 
 /* Diagnose a folder that waits for its history, and has a member like this. */
@@ -162,7 +162,7 @@ static bool gc_says(bool awaits_history, const char *text)
 static void test_gc_names_the_wait_after_a_load(void **state)
 {
 	(void)state;
-	assert_true(gc_says(true, "all members have confirmed"));
+	assert_true(gc_says(true, "all computers have confirmed"));
 	assert_false(gc_says(true, "no connected computer"));
 	assert_true(gc_says(false, "no connected computer"));
 }

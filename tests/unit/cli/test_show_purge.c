@@ -39,18 +39,18 @@ static void test_a_program_is_still_writing(void **state)
 static void test_data_is_missing(void **state)
 {
 	(void)state;
-	check("unread", NULL, "a purge is waiting for data from another member",
-	      "continues when a member that has that part connects", "peerfs peers docs");
+	check("unread", NULL, "a purge is waiting for data from another computer",
+	      "continues when a computer that has that part connects", "peerfs peers docs");
 }
 
 static void test_a_file_is_named_with_the_reason(void **state)
 {
 	static const char *const texts[][2] = {
-		{"awaited", "a purge waits for another member to send a part of f"},
-		{"duplicate", "a purge waits for a duplicate of f that no member can read"},
+		{"awaited", "a purge waits for another computer to send a part of f"},
+		{"duplicate", "a purge waits for a duplicate of f that no computer can read"},
 		{"edit", "a purge waits for an edit of f, which needs the rest of that file"},
 		{"history", "a purge waits for a part of a deleted or replaced version of f"},
-		{"lost", "a purge waits for f, which no member can read"}};
+		{"lost", "a purge waits for f, which no computer can read"}};
 
 	(void)state;
 	for (size_t k = 0; k < sizeof(texts) / sizeof(texts[0]); k++) {

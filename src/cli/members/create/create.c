@@ -146,14 +146,14 @@ static enum exits create_or_join(const struct invite_join *given)
 	const bool is_own = field_flag(offer, "own");
 
 	if (!is_own || !is_typed) {
-		output_warn("%s%s offers a different folder named \"%s\". To join that one, run: "
-			    "peerfs join --offer %s",
+		output_warn("%s%s invites you to a different folder named \"%s\". To join that "
+			    "one, run: peerfs join --offer %s",
 			    from, is_own ? "" : ", which is not one of your own computers,", folder,
 			    field_text(offer, "id"));
 		return create(given);
 	}
 	if (confirm_or(true,
-		       "Your computer \"%s\" offers \"%s\". Join it instead of creating a "
+		       "Your computer \"%s\" invites you to \"%s\". Join it instead of creating a "
 		       "second folder?",
 		       from, folder))
 		return join_instead(given, field_text(offer, "id"));

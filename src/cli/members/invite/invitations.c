@@ -32,7 +32,7 @@ void invitations_print(const json_t *list)
 		const char *person = field_text(entry, "person");
 
 		if (field_text(entry, "only_for")[0]) {
-			output_say("  %s  %s, offered to %s, from %s", field_text(entry, "id"),
+			output_say("  %s  %s, sent to %s, from %s", field_text(entry, "id"),
 				   field_text(entry, "role"), receiver_of(entry).text,
 				   field_text(entry, "issuer"));
 			continue;
@@ -136,10 +136,9 @@ static void name_withdrawn_offers(const char *name, const json_t *before, const 
 			continue;
 		const struct phrase receiver = receiver_of(entry);
 
-		output_say(
-			"withdrew the offer of \"%s\" to %s. To offer it again, run: peerfs invite "
-			"%s --to %s",
-			name, receiver.text, output_quote(name), output_quote(receiver.text));
+		output_say("cancelled the invitation to \"%s\" for %s. To send it again, run: "
+			   "peerfs invite %s --to %s",
+			   name, receiver.text, output_quote(name), output_quote(receiver.text));
 	}
 }
 

@@ -126,7 +126,7 @@ enum own_verdict invite_ask_for_owner(bool by_code)
 	confirm_explain(
 		by_code ? "Your own computer gets your folders, and becomes an admin, so it can\n"
 			  "take over if this one is lost. For any other, you choose the folders."
-			: "Your own computer is offered your other folders too, including later "
+			: "Your own computer is invited to your other folders too, including later "
 			  "ones.");
 	return own_question_ask("it");
 }
@@ -399,7 +399,7 @@ static json_t *choose_others(const struct inviting *options)
 	json_auto_t *choice = own_folders_propose(options->folders);
 	json_auto_t *names = own_folders_chosen(choice);
 
-	if (json_array_size(names) && confirm_or(true, "Also offer it %s?", quote_names(names)))
+	if (json_array_size(names) && confirm_or(true, "Also invite it to %s?", quote_names(names)))
 		return json_incref(choice);
 	return NULL;
 }
@@ -562,7 +562,7 @@ static bool choose_folders(struct pair_offer *o, const char *line, FILE *screen)
 		return false;
 	if (!t->is_unnamed) {
 		(void)fputs("Your other folders:\n", screen);
-		own_folders_show(t->choice, "offered to it", screen);
+		own_folders_show(t->choice, "shared with it", screen);
 		return true;
 	}
 	own_folders_show(t->choice, "included", screen);

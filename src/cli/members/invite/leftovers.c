@@ -97,8 +97,9 @@ bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_
 	char id[sizeof("id/") + 16];
 
 	if (field_flag(key, "owner_key")) {
-		output_say("A removed computer made the owner key %s. If its words were saved "
-			   "there, replace it: peerfs recovery --print --owner %s",
+		output_say("A removed computer made the recovery paper %s, which owns the folder. "
+			   "If its words were saved there, replace it: peerfs recovery --print "
+			   "--owner %s",
 			   field_text(key, "name"), output_quote(folder));
 		return true;
 	}
@@ -209,10 +210,11 @@ static bool settle_owner_key(const json_t *folders, bool can_ask)
 			       field_text(json_array_get(folders, k), "name"));
 	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
 	/* The roster shows who has installed the key, but not where its words were made. */
-	output_warn("%s made %s the owner key, and may have seen its words. That key cannot be "
-		    "revoked. Anybody who has its words can still read and control %s.",
-		    field_text(key, "by"), field_text(key, "name"),
-		    names ? json_string_value(names) : "its folders");
+	output_warn(
+		"%s made the recovery paper %s the owner, and may have seen its words. That paper "
+		"cannot be revoked. Anybody who has its words can still read and control %s.",
+		field_text(key, "by"), field_text(key, "name"),
+		names ? json_string_value(names) : "its folders");
 	if (can_ask &&
 	    confirm("Do you have the recovery paper %s, and does nobody else have its words?",
 		    field_text(key, "name")))
@@ -335,9 +337,9 @@ void leftovers_name_offers(const json_t *offers, const json_t *revoked)
 	json_array_foreach(offers, i, offer)
 	{
 		if (field_is(offer, "device", device))
-			output_warn("%s is still an admin of \"%s\", which it offered and this "
-				    "computer has not joined. On each computer that has that "
-				    "folder, run: peerfs status",
+			output_warn("%s is still an admin of \"%s\", which this computer was "
+				    "invited to, but has not joined. On each computer that has "
+				    "that folder, run: peerfs status",
 				    name, field_text(offer, "folder"));
 		else if (was_revoked_in(revoked, field_text(offer, "like")))
 			output_warn("%s also loses \"%s\" as soon as one of its admins, such as "

@@ -124,14 +124,15 @@ enum exits own_folders_offer_missed(json_t *computer)
 			       field_text(computer, "device")))
 			continue;
 		if (!json_array_size(missed))
-			output_say("It does not have these private folders:");
+			output_say("It does not have these folders of yours:");
 		output_say("  %s", field_text(folder, "name"));
 		(void)json_array_append(missed, json_object_get(folder, "name"));
 	}
 	if (!json_array_size(missed))
 		return EXIT_DONE;
 	output_flush();
-	if (!confirm_ask(CONFIRM_NO_DEFAULT, "Offer them to \"%s\"?", field_text(computer, "name")))
+	if (!confirm_ask(CONFIRM_NO_DEFAULT, "Invite \"%s\" to them?",
+			 field_text(computer, "name")))
 		return EXIT_DONE;
 	return offering_send_all(missed, computers);
 }

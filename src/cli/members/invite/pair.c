@@ -597,10 +597,10 @@ static enum exits join(struct end *e, const char *host)
 			"pairing failed: the request was declined on the other computer");
 	if (e->p.state == PAIRING_ALONE)
 		return client_fail(EXIT_TIME,
-				   "pairing failed: no computer %s%s offers a code that starts "
-				   "with %u. Check that \"peerfs invite\" is still waiting there "
-				   "and that UDP port %d is open on both computers. If the "
-				   "computer is on another network, add --at HOST.",
+				   "pairing failed: no computer %s%s shows a code that starts with "
+				   "%u. Check that \"peerfs invite\" is still waiting there and "
+				   "that UDP port %d is open on both computers. If the computer is "
+				   "on another network, add --at HOST.",
 				   host ? "at " : "on this network", host ? host : "",
 				   e->p.code.number, PAIR_PORT);
 	return e->p.state == PAIRING_YES

@@ -106,11 +106,10 @@ static void warn_about_offers(const json_t *answer)
 	{
 		const char *folder = field_text(offer, "folder");
 
-		output_warn(
-			"%s can still accept an offer of \"%s\", where this date does not apply. "
-			"To cancel the offer, run: peerfs invite %s --cancel %s",
-			field_text(answer, "name"), folder, output_quote(folder),
-			field_text(offer, "id"));
+		output_warn("%s can still accept an invitation to \"%s\", where this date does not "
+			    "apply. To cancel it, run: peerfs invite %s --cancel %s",
+			    field_text(answer, "name"), folder, output_quote(folder),
+			    field_text(offer, "id"));
 	}
 }
 

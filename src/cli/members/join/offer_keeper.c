@@ -248,7 +248,7 @@ static bool finish_marked(const struct keeper *k)
 		if (keep(k, folder))
 			return false;
 		mount_once(k, folder, marked + sizeof(id.b));
-		output_warn("this computer keeps the offered folder \"%s\"",
+		output_warn("this computer keeps the new folder \"%s\"",
 			    field_text(folder, "name"));
 	}
 	(void)dirsync_unlink(data, MARKER);
@@ -330,8 +330,8 @@ static json_t *try_offer(struct keeper *k, const json_t *offer)
 		       : RETRY_FIRST_MS;
 
 	if (!before)
-		output_warn("cannot keep the offered folder \"%s\": %s",
-			    field_text(offer, "folder"), k->obstacle);
+		output_warn("cannot keep the new folder \"%s\": %s", field_text(offer, "folder"),
+			    k->obstacle);
 	json_decref(ask(k, "offer_obstacle",
 			json_pack("{s:s, s:o}", "id", field_text(offer, "id"), "text",
 				  output_text(k->obstacle))));

@@ -62,9 +62,10 @@ static enum exits join_and_keep(const struct call *call, const char *key)
 	enum exits x = EXIT_DONE;
 
 	if (invitation_parse(key, &invitation))
-		return client_fail(EXIT_REFUSED,
-				   "cannot join: serve needs an invitation, not a code. On a "
-				   "member, run: peerfs invite FOLDER --print");
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot join: serve needs an invitation, not a code. On a computer that "
+			"has the folder, run: peerfs invite FOLDER --print");
 	json_auto_t *folder = find_folder(&invitation);
 
 	if (!folder) {

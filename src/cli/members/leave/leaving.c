@@ -169,7 +169,7 @@ static enum exits conclude(const char *folder, json_t *answer)
 	const uint64_t lost = field_number(answer, "lost_versions");
 
 	if (lost)
-		output_warn("no connected member had %s of changed or deleted files, and no "
+		output_warn("no connected computer had %s of changed or deleted files, and no "
 			    "computer with a full copy was fetching that history. It was deleted "
 			    "with this computer's store.",
 			    format_count(lost, "earlier version", "earlier versions").text);
@@ -185,8 +185,8 @@ static enum exits conclude(const char *folder, json_t *answer)
 			   "on each helper: peerfs leave %s --force",
 			   output_quote(folder));
 	else if (!heard)
-		output_say("no member has heard of it. On an admin's computer, run: peerfs retire "
-			   "DEVICE");
+		output_say("no other computer has heard of it. On an admin's computer, run: peerfs "
+			   "retire DEVICE");
 	json_decref(answer);
 	output_set_text("name", folder);
 	output_set("heard", json_boolean(heard));
@@ -269,10 +269,10 @@ static enum exits leave_and_delete(const struct departure *d)
 	json_auto_t *remains = remains_list(folder, false);
 
 	if (store_missing && dialog_is_open()) { /* The page cannot configure another place. */
-		output_say(
-			"stopped waiting for the store of \"%s\". No member has heard of it. Join "
-			"again with a new invitation, or have an admin remove this computer.",
-			folder);
+		output_say("stopped waiting for the store of \"%s\". No other computer has heard "
+			   "of it. Join again with a new invitation, or have an admin remove this "
+			   "computer.",
+			   folder);
 		remains_report(remains);
 		json_decref(answer);
 		x = forget_mount_point(folder);

@@ -202,6 +202,6 @@ enum exits owner_key_trust(const char *folder, const char *id)
 					 json_pack("{s:s, s:s}", "name", folder, "id", id), NULL);
 
 	if (!x)
-		output_say("this computer now trusts the owner key %s", id);
+		output_say("this computer now trusts the recovery paper %s", id);
 	return x;
 }

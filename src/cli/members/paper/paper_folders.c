@@ -66,7 +66,8 @@ bool paper_folders_confirm(const json_t *folder)
 	static const struct {
 		const char *reason, *question;
 	} texts[PAPER_VERDICTS] = {
-		[PAPER_OTHER_KEY] = {"has another owner key", "Add your recovery paper to it?"},
+		[PAPER_OTHER_KEY] = {"has another recovery paper",
+				     "Add your recovery paper to it?"},
 		[PAPER_OTHER_PEOPLE] =
 			{"has members that are not your computers",
 			 "Let your recovery paper own it, which they cannot revoke?"},
@@ -128,8 +129,7 @@ static bool make_first(const struct paper_grant *grant, const json_t *folder)
 	if (answer && paper_folders_verdict(folder) == PAPER_DUE)
 		paper_folders_say(grant,
 				  "the recovery paper %s can recover \"%s\", and becomes its owner "
-				  "key when the "
-				  "longest-serving admin connects",
+				  "when the longest-serving admin connects",
 				  key.name, name);
 	else
 		paper_folders_say(grant,
@@ -151,11 +151,11 @@ static enum exits displace(struct paper_grant *grant, const json_t *folder)
 	if (x || has_words)
 		return x ? EXIT_PARTLY : EXIT_DONE;
 	if (!grant->replaces)
-		return client_fail(EXIT_PARTLY,
-				   "the recovery paper %s can recover \"%s\", but its owner key is "
-				   "still another one. "
-				   "With the words of that key, run: peerfs recovery --paper %s",
-				   key.name, name, output_quote(name));
+		return client_fail(
+			EXIT_PARTLY,
+			"the recovery paper %s can recover \"%s\", but another paper still owns "
+			"it. With the words of that paper, run: peerfs recovery --paper %s",
+			key.name, name, output_quote(name));
 	if (client_once(
 		    false, "owner_key",
 		    json_pack("{s:s, s:s, s:s}", "name", name, "action", "replace", "key", key.id),

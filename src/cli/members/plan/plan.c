@@ -440,8 +440,8 @@ static void propose_trust(struct plan *p)
 	if (given->inviter)
 		(void)snprintf(name, sizeof(name), "\"%s\"", given->inviter);
 	confirm_explain(
-		"The inviter says that both computers are yours. If so, the folders that you\n"
-		"create here are offered to it, as admin.");
+		"The inviter says that both computers are yours. If so, it is invited to the\n"
+		"folders that you create here, as admin.");
 	p->inviter = own_question_ask(name);
 	p->trusts_inviter = p->inviter == OWN_YES ? PLAN_ON : PLAN_OFF;
 }

@@ -153,11 +153,11 @@ static void add_adoption(const struct plan_folder *f)
 			   .is_on = f->adopts != PLAN_OFF,
 			   .text = is_new ? TEXT("go into the folder (%s)", amount)
 					  : TEXT("are shared with %s (%s)", members_of(f), amount),
-			   .off_text = TEXT("stay private in %s", f->wanted_dir),
+			   .off_text = TEXT("stay on this computer, in %s", f->wanted_dir),
 			   .checkbox = is_new ? TEXT("Put them into the folder (%s)", amount)
 					      : TEXT("Share the files in %s with %s (%s)",
 						     f->wanted_dir, members_of(f), amount),
-			   .off_note = TEXT("They stay private in %s.", f->wanted_dir)});
+			   .off_note = TEXT("They stay on this computer, in %s.", f->wanted_dir)});
 	if (f->adopts != PLAN_OFF)
 		add_originals(f);
 }
@@ -356,10 +356,10 @@ static void add_offers(const struct plan *p)
 		add_switch(
 			ITEM_OFFER, p->given->offer_to != NULL,
 			(struct form_line){
-				.label = "Offered to",
+				.label = "Invited",
 				.is_on = p->is_offered[view.index],
 				.text = TEXT("%s, as %s", name, field_text(computer, "role")),
-				.off_text = TEXT("not to %s", name),
+				.off_text = TEXT("not %s", name),
 				.checkbox = TEXT("%s, as %s", name, field_text(computer, "role"))});
 	}
 }
@@ -369,7 +369,7 @@ static void add_team_member(const json_t *computer, bool is_offered)
 	json_auto_t *terms = team_plan_describe(computer);
 
 	add(ITEM_OFFER,
-	    (struct form_line){.label = is_offered ? "Offered to" : "Left out",
+	    (struct form_line){.label = is_offered ? "Invited" : "Left out",
 			       .text = is_offered
 					       ? TEXT("%s", terms ? json_string_value(terms) : "")
 					       : TEXT("%s: %s", field_text(computer, "name"),
@@ -433,12 +433,13 @@ static void add_trust(const struct plan *p)
 
 	if (!p->can_trust_inviter)
 		return;
-	add_switch(ITEM_TRUST, p->inviter != OWN_ASK, /* It was asked before the plan. */
-		   (struct form_line){.label = name ? TEXT("\"%s\"", name) : "The inviter",
-				      .is_on = p->trusts_inviter != PLAN_OFF,
-				      .text = "is your own computer: your new folders are offered "
-					      "to it, as admin",
-				      .off_text = "is not treated as your own computer"});
+	add_switch(
+		ITEM_TRUST, p->inviter != OWN_ASK, /* It was asked before the plan. */
+		(struct form_line){
+			.label = name ? TEXT("\"%s\"", name) : "The inviter",
+			.is_on = p->trusts_inviter != PLAN_OFF,
+			.text = "is your own computer: it is invited to your new folders, as admin",
+			.off_text = "is not treated as your own computer"});
 	if (p->can_keep_new && p->trusts_inviter != PLAN_OFF)
 		add(ITEM_KEEP_NEW,
 		    (struct form_line){.label = "Its new folders",

@@ -424,9 +424,9 @@ static void advise_new_folder(const struct plan *p)
 
 	if (knows_none && has_other_devices(p)) {
 		(void)snprintf(advice, sizeof(advice),
-			       ". To offer it, run: peerfs invite %s --to DEVICE",
+			       ". To share it, run: peerfs invite %s --to DEVICE",
 			       output_quote(name));
-		output_say("\"%s\" was not offered, because no other computer is known as yours%s",
+		output_say("\"%s\" was not shared, because no other computer is known as yours%s",
 			   name, dialog_advice(advice));
 	}
 	json_auto_t *folder = peek_folder(name), *names = json_pack("[s]", name);
@@ -453,7 +453,7 @@ static void advise_script(const struct plan *p)
 	for (size_t k = 0; k < json_array_size(own); k++) {
 		const char *computer = field_text(json_array_get(own, k), "name");
 
-		output_warn("\"%s\" was not offered to your computer \"%s\". To offer it, run: "
+		output_warn("\"%s\" was not shared with your computer \"%s\". To share it, run: "
 			    "peerfs invite %s --to %s",
 			    name, computer, output_quote(name), output_quote(computer));
 	}

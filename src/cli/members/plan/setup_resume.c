@@ -22,7 +22,7 @@ static void report_others(const char *name, const json_t *others)
 	for (size_t i = 0; i < json_array_size(others); i++) {
 		const char *computer = field_text(json_array_get(others, i), "name");
 
-		output_warn("\"%s\" was not offered to \"%s\". To offer it, run: peerfs invite %s "
+		output_warn("\"%s\" was not shared with \"%s\". To share it, run: peerfs invite %s "
 			    "--to %s",
 			    name, computer, output_quote(name), output_quote(computer));
 	}

@@ -61,10 +61,10 @@ enum exits team_plan_announce(const json_t *team, const char *folder)
 	if (!client_once(false, "team_announce",
 			 json_pack("{s:s, s:s}", "name", folder, "like", model), NULL))
 		return EXIT_DONE;
-	return client_fail(
-		EXIT_PARTLY,
-		"\"%s\" was created, but is private. To start again, run: peerfs leave %s", folder,
-		output_quote(folder));
+	return client_fail(EXIT_PARTLY,
+			   "\"%s\" was created, but the team was not invited. To start again, run: "
+			   "peerfs leave %s",
+			   folder, output_quote(folder));
 }
 
 bool team_plan_is_unoffered(const char *folder)
@@ -85,11 +85,11 @@ static void report_offers(const char *folder, const json_t *team)
 	{
 		json_auto_t *text = team_plan_describe(computer);
 
-		output_say("offered \"%s\" to %s", folder, text ? json_string_value(text) : "");
+		output_say("invited to \"%s\": %s", folder, text ? json_string_value(text) : "");
 	}
 	json_array_foreach(json_object_get(team, "left_out"), i, computer)
 	{
-		output_warn("\"%s\" was not offered to %s: %s", folder,
+		output_warn("\"%s\" was not shared with %s: %s", folder,
 			    field_text(computer, "name"), team_plan_explain(computer));
 	}
 	if (!field_is(team, "role", "admin"))
@@ -111,7 +111,7 @@ enum exits team_plan_offer(const char *folder)
 		x = client_once(false, "team", json_pack("{s:s}", "name", model), &team);
 	if (x)
 		return client_fail(EXIT_PARTLY,
-				   "\"%s\" was not offered to the whole team. To finish, run the "
+				   "\"%s\" was not shared with the whole team. To finish, run the "
 				   "same command again.",
 				   folder);
 	report_offers(folder, team);

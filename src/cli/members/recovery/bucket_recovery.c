@@ -605,7 +605,7 @@ static enum exits mount_folder(struct recovering *r)
 	output_set("read_only", json_boolean(r->given->read_only));
 	if (r->given->read_only)
 		output_say("this copy is read-only. It changes nothing in the bucket, and contacts "
-			   "no member. To remove it, run: peerfs leave %s",
+			   "no other computer. To remove it, run: peerfs leave %s",
 			   output_quote(r->name));
 	else
 		output_say("this computer is now an admin, and keeps a full copy. It cannot free "

@@ -888,7 +888,7 @@ static void advise(const struct restoring *r)
 	else
 		output_say("this computer is now an admin. %s",
 			   dialog_is_open()
-				   ? "Remove the lost members under \"Computers\"."
+				   ? "Remove the lost computers under \"Computers\"."
 				   : "List the members with \"peerfs devices\", and remove "
 				     "the lost ones with \"peerfs revoke\".");
 	if (!is_owned || r->has_dropped)

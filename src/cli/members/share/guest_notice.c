@@ -64,7 +64,8 @@ static json_t *compose(const json_t *shares, const json_t *share)
 	if (!has_guest || !has_other_people(field_text(share, "folder")))
 		return nullptr;
 	wording_append(text,
-		       "\nRepositories, .env files and ignored files stay private.\n"
+		       "\n"
+		       "Repositories, .env files and ignored files do not cross to a guest.\n"
 		       "peerfs writes this file. For the present state, run: peerfs status\n");
 	return json_incref(text);
 }

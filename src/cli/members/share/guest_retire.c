@@ -87,7 +87,7 @@ static json_t *list_remains(const json_t *share, bool *ret_has_work)
 	*ret_has_work = pause || field_number(exchange, "stuck_count");
 	if (field_number(exchange, "his_held_count"))
 		(void)json_array_append_new(
-			lines, json_sprintf("these private files of the guest never crossed: %s",
+			lines, json_sprintf("these files of the guest stayed on his side: %s",
 					    json_string_value(held)));
 	return lines;
 }

@@ -456,7 +456,7 @@ static enum exits add_guest(const struct round *r, const struct subject *s)
 	json_auto_t *held = name_private_paths(share, invitation.path);
 
 	if (json_string_length(held))
-		print("These stay private: %s", json_string_value(held));
+		print("The guest does not get these: %s", json_string_value(held));
 	if (!s->facts.is_directory)
 		print("To make the guest a full member later, run: peerfs invite %s --to %s "
 		      "--with-history",

@@ -127,11 +127,11 @@ static enum exits check_role(const struct daemon *d, struct folder *f, bool take
 	    hostbucket_status(f->host).state != HOSTBUCKET_NONE)
 		return EXIT_DONE;
 	return folders_failed(say, EXIT_REFUSED,
-			      "cannot set a bucket for \"%s\": only a keeper or a helper can have "
-			      "one. %s: peerfs keep %s all",
+			      "cannot set a bucket for \"%s\": only a helper or a computer with a "
+			      "full copy can have one. %s: peerfs keep %s all",
 			      f->name,
 			      role >= ROLE_WRITER
-				      ? "To make this computer a keeper, run"
+				      ? "To give this computer a full copy, run"
 				      : "Have an admin make this computer a writer, then run",
 			      f->name);
 }

@@ -196,7 +196,7 @@ static enum exits list(struct asked *a, struct listing *l)
 	hosterase_visit_ignored(a->folder->host, collect, l);
 	if (l->error && l->error != ERR_AGAIN)
 		return folders_failed(&a->say, exits_of(l->error),
-				      "cannot list the local files of %s: %s", a->path,
+				      "cannot list the unshared files of %s: %s", a->path,
 				      err_text(l->error));
 	a->result = json_pack("{s:o, s:b, s:b}", "entries", describe(a, found), "more",
 			      l->error == ERR_AGAIN, "is_local",

@@ -120,11 +120,11 @@ static enum exits refuse_alone(const struct wait *w, struct folders_say *say)
 	if (!w->goal->sends && has_removed_device(p) &&
 	    lost_files_find(w->asked->d, p->f, true, &lost))
 		return folders_failed(say, EXIT_FALSE,
-				      "%sNo other member is left. Run: peerfs status", lost.text);
+				      "%sNo other computer is left. Run: peerfs status", lost.text);
 	if (has_open_offer(p->f->host))
 		return folders_failed(say, EXIT_FALSE,
-				      "nothing to wait for: no computer has accepted the offer of "
-				      "\"%s\" yet. Run: peerfs status %s",
+				      "nothing to wait for: no computer has accepted the "
+				      "invitation to \"%s\" yet. Run: peerfs status %s",
 				      p->f->name, p->f->name);
 	return folders_failed(
 		say, EXIT_FALSE,

@@ -36,12 +36,11 @@ bool version_request_parse_id(const char *text, uint64_t *inc, uint64_t *op)
 
 static enum exits say_absent(struct asked *a, const char *reason)
 {
-	return folders_failed(
-		&a->say, EXIT_NO_SUCH,
-		"%s: %s. Versions expire after the time set by keep_versions, and another "
-		"member may have more. To list those of a file, or what was removed from a "
-		"directory, run: peerfs versions PATH",
-		a->path, reason);
+	return folders_failed(&a->say, EXIT_NO_SUCH,
+			      "%s: %s. Versions expire after the time set by keep_versions, and "
+			      "another computer may have more. To list those of a file, or what "
+			      "was removed from a directory, run: peerfs versions PATH",
+			      a->path, reason);
 }
 
 enum exits version_request_refuse(struct asked *a, enum version_verdict verdict, enum err e)

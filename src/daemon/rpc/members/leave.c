@@ -205,10 +205,9 @@ static enum exits refuse_files(const struct leave *l, enum loss_kind kind)
 	char path[PATHS_ENTRY_MAX];
 
 	if (l->role == ROLE_HELPER)
-		return refuse(l,
-			      "this helper stores contents that no connected member has. Connect "
-			      "the other members or another helper, or add --force to delete the "
-			      "contents.");
+		return refuse(l, "this helper stores contents that no connected computer has. "
+				 "Connect the other computers or another helper, or add --force to "
+				 "delete the contents.");
 	host_lock(l->f->host);
 	const enum err e = view_path(node_view(host_node(l->f->host)), losses->example[kind], path,
 				     sizeof(path));
@@ -219,8 +218,8 @@ static enum exits refuse_files(const struct leave *l, enum loss_kind kind)
 	if (kind == LOSS_UNLISTED)
 		return refuse(
 			l,
-			"no connected member can read %s, which may reuse contents that only this "
-			"computer has. Connect or invite the computer that wrote the file, or "
+			"no connected computer can read %s, which may reuse contents that only "
+			"this computer has. Connect or invite the computer that wrote the file, or "
 			"remove the file. Adding --force deletes the contents" AND_THE_REST
 			". To return to an "
 			"earlier version, run: peerfs restore --unreadable %s",
@@ -234,10 +233,10 @@ static enum exits refuse_files(const struct leave *l, enum loss_kind kind)
 			      "peerfs restore --unreadable FOLDER",
 			      file, name);
 	return refuse(l,
-		      "%s on no other connected member, or damaged there, for example %s. Adding "
+		      "%s on no other connected computer, or damaged there, for example %s. Adding "
 		      "--force deletes the only copy" AND_THE_REST
-		      ". To save it, run this on another member: "
-		      "peerfs pin %s && peerfs wait %s --pulled",
+		      ". To save it, run this on another computer: peerfs pin %s && peerfs wait %s "
+		      "--pulled",
 		      format_count(losses->count[kind], "file is", "files are").text, file, name,
 		      name);
 }
@@ -254,7 +253,7 @@ static enum exits refuse_loss(const struct leave *l, enum loss_kind kind)
 			return EXIT_LAST_COPY;
 		return refuse(l, "recent writes are still being stored. Try again in a moment.");
 	case LOSS_UNDELIVERED:
-		return refuse(l, "no connected member that stays has all changes on a working "
+		return refuse(l, "no connected computer that stays has all changes on a working "
 				 "disk. Adding --force deletes the files and changes that only "
 				 "this computer has. To see why, run: peerfs status");
 	case LOSS_HELD:

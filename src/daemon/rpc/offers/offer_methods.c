@@ -291,7 +291,7 @@ static enum exits find_receiver(struct asked *a, const struct person_view *view,
 	if (x || ret->standing == STANDING_MEMBER)
 		return x;
 	return folders_failed(&a->say, EXIT_REFUSED,
-			      "cannot offer a folder to %s: it was revoked in \"%s\". If you trust "
+			      "cannot invite %s directly: it was revoked in \"%s\". If you trust "
 			      "it, invite it with a code: peerfs invite FOLDER",
 			      ret->name, ret->folder);
 }
@@ -327,16 +327,14 @@ static enum exits choose_terms(struct asked *a, const struct mine *m, const stru
 	else if (ret->until_ms && role == ROLE_ADMIN)
 		return folders_failed(
 			&a->say, EXIT_REFUSED,
-			"cannot offer \"%s\" to %s as an admin: its access has a last "
-			"day, which an admin could remove. To offer it without an end, "
-			"add --until never",
+			"cannot share \"%s\" with %s as an admin: its access has a last day, which "
+			"an admin could remove. To invite it without an end, add --until never",
 			a->name, to->name);
 	else if (ret->until_ms && ret->until_ms < host_wall_ms(a->folder->host))
-		return folders_failed(
-			&a->say, EXIT_REFUSED,
-			"cannot offer \"%s\" to %s: its last day has passed. To give it "
-			"more time, run: peerfs until DEVICE DATE",
-			a->name, to->name);
+		return folders_failed(&a->say, EXIT_REFUSED,
+				      "cannot share \"%s\" with %s: its last day has passed. To "
+				      "give it more time, run: peerfs until DEVICE DATE",
+				      a->name, to->name);
 	tell_put(a->result, "person", ret->person ? ret->person : "");
 	field_set_signed(a->result, "until_ms", ret->until_ms);
 	field_set_flag(a->result, "until_inherited", ret->until_ms && !until_ms);
@@ -381,11 +379,10 @@ static enum exits on_offer(struct asked *a)
 	struct persons_terms terms;
 
 	if (folder && team_has_left(&view->mine->facts, folder, &to.device))
-		return folders_failed(
-			&a->say, EXIT_REFUSED,
-			"cannot offer \"%s\" to %s: it has left that team. If it is to "
-			"join, invite it with a code: peerfs invite FOLDER",
-			a->name, to.name);
+		return folders_failed(&a->say, EXIT_REFUSED,
+				      "cannot share \"%s\" with %s: it has left that team. If it "
+				      "is to join, invite it with a code: peerfs invite FOLDER",
+				      a->name, to.name);
 	x = choose_terms(a, view->mine, &to, role, until_ms, &terms);
 	if (x)
 		return x;
@@ -438,7 +435,8 @@ static enum exits find_received(struct asked *a, struct hash *ret_token)
 		return lacks_memory(a);
 	received_offers_each(view->mine, match_id, &s);
 	*ret_token = s.token;
-	return s.count ? EXIT_DONE : folders_failed(&a->say, EXIT_NO_SUCH, "the offer has ended");
+	return s.count ? EXIT_DONE
+		       : folders_failed(&a->say, EXIT_NO_SUCH, "the invitation has ended");
 }
 
 static enum exits on_decline(struct asked *a)

@@ -151,8 +151,8 @@ static void promote(struct daemon *d, const struct own_paper_survey *survey, siz
 	const enum err e = is_same ? owner_methods_run(f, &request) : ERR_OK;
 
 	if (e && e != ERR_REFUSED) /* The roster has changed since the survey. */
-		report(REPORT_WARN, "%s: cannot make your recovery paper the owner key: %s",
-		       f->name, err_text(e));
+		report(REPORT_WARN, "%s: cannot make your recovery paper the owner: %s", f->name,
+		       err_text(e));
 	loop_put(d->loop, f);
 }
 

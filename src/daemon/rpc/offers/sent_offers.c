@@ -114,7 +114,7 @@ enum exits sent_offers_make(struct daemon *d, const char *folder, const struct d
 		return x;
 	if (others >= OFFER_WIRE_MAX)
 		return folders_failed(say, EXIT_FAILED,
-				      "cannot offer \"%s\": that computer has %d open offers "
+				      "cannot share \"%s\": that computer has %d open invitations "
 				      "already. Accept or decline some there.",
 				      folder, OFFER_WIRE_MAX);
 	return folders_invite(d, folder, &terms, unused, say);
@@ -199,8 +199,8 @@ void sent_offers_cancel_ended(struct daemon *d, struct sent_offers *list)
 
 		/* If the cancellation fails, the offer stays listed so that it stays declined. */
 		if (end && !cancel(d, offer, &unused))
-			report(REPORT_INFO, "%s: the offer has ended, because %s %s", offer->folder,
-			       to.name, end);
+			report(REPORT_INFO, "%s: the invitation has ended, because %s %s",
+			       offer->folder, to.name, end);
 		else
 			list->at[kept++] = *offer;
 	}

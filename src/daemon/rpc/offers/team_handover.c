@@ -253,7 +253,7 @@ static enum exits offer_as_creator(struct daemon *d, const char *name, struct fo
 
 	if (!find_team(view, name, &team))
 		return folders_failed(say, EXIT_REFUSED,
-				      "cannot offer \"%s\" to a team: this computer is not its "
+				      "cannot share \"%s\" with a team: this computer is not its "
 				      "admin, or has left the folder that it was created like",
 				      name);
 	if (team.stage != PEOPLE_STAGE_CREATED)

@@ -469,8 +469,8 @@ static void tell_forks(struct node *n)
 			step_report(&n->step, true,
 				    "%s has sent two different histories: its store was copied, or "
 				    "its software is faulty. Both are kept and merged as if two "
-				    "devices had written them",
-				    m ? m->name : "a device");
+				    "computers had written them",
+				    m ? m->name : "a computer");
 	}
 }
 

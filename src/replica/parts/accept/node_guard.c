@@ -61,7 +61,7 @@ static const char *name_of(const struct node *n, const struct device_id *d)
 {
 	const struct roster_member *m = roster_find(n->roster, d);
 
-	return m ? m->name : "a device";
+	return m ? m->name : "a computer";
 }
 
 static struct where bundle_of(struct tree_state *tree, struct dot dot, struct where in)
@@ -638,13 +638,13 @@ static enum err report_holder(struct node *n, const struct device_id *member)
 
 	node_guard_peer(n, member, &peer);
 	if (!peer.holds && map_del(n->guard->holders, key))
-		step_report(&n->step, false, "%s no longer holds back changes of this device",
+		step_report(&n->step, false, "%s no longer holds back changes of this computer",
 			    log_name(n, member).text);
 	if (!peer.holds || map_get(n->guard->holders, key, &none))
 		return ERR_OK;
 	step_alert(&n->step,
-		   "changes of this device are held back by %s, and so is all later work. For the "
-		   "command that releases them, run: peerfs status",
+		   "changes of this computer are held back by %s, and so is all later work. For "
+		   "the command that releases them, run: peerfs status",
 		   log_name(n, member).text);
 	return map_put(n->guard->holders, key, bytes_text(""));
 }

@@ -132,7 +132,7 @@ static enum err begin_incarnation(struct node *n, bool has_loaded)
 	if (!ends && !log_own_room(n->log)) {
 		write_state_no_slot(&n->write);
 		step_report(s, true,
-			    "this device can no longer write to the folder: too many stores were "
+			    "this computer can no longer write to the folder: too many stores were "
 			    "copied or restored. To go on, copy the files into a new folder");
 		return ERR_OK;
 	}
@@ -412,7 +412,7 @@ enum err node_accept_told(struct node *n, uint64_t seq)
 		return ERR_OK;
 	n->start->was_outlived = true;
 	step_report(&n->step, true,
-		    "this store is older than what other members have received from it, as after "
+		    "this store is older than what other computers have received from it, as after "
 		    "restoring a backup. The newer changes are being fetched from them");
 	const enum err e = node_begin_incarnation(n);
 

@@ -64,11 +64,10 @@ enum err checkpoint_job_object(struct node *n, const struct checkpoint *x)
 {
 	const struct roster_member *author = roster_find(n->roster, &x->head.author);
 
-	step_report(
-		&n->step, true,
-		"the checkpoint that %s has made does not match this device's changes, so it is "
-		"not used. Run peerfs fsck on both devices",
-		author ? author->name : "an admin");
+	step_report(&n->step, true,
+		    "the checkpoint that %s has made does not match this computer's changes, so it "
+		    "is not used. Run peerfs fsck on both computers",
+		    author ? author->name : "an admin");
 	agenda_shun(n, &x->id, REMAKE_USEC);
 	return agenda_issue(n, &x->id, VERDICT_MISMATCH);
 }

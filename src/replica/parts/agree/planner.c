@@ -196,7 +196,7 @@ static enum err give_up_lost_base(struct node *n)
 	const struct checkpoint_id real = node_base_id(n);
 
 	step_report(&n->step, true,
-		    "no member has the latest checkpoint any more, because their stores were "
+		    "no computer has the latest checkpoint any more, because their stores were "
 		    "restored from backups. The folder continues from the restored state");
 	node_checkpoint_wake(n);
 	return reports_give_up_base(n->checkpoint->reports, &real);

@@ -131,8 +131,8 @@ static enum err on_objection(struct node *n, const struct checkpoint_id *id,
 
 	if (!is_same(&c->told_mismatch, id)) {
 		step_report(&n->step, true,
-			    "%s has computed another tree for this device's checkpoint, so it is "
-			    "not used. Run peerfs fsck on both devices",
+			    "%s has computed another tree for this computer's checkpoint, so it is "
+			    "not used. Run peerfs fsck on both computers",
 			    by->name);
 		c->told_mismatch = *id;
 		node_trigger_cancel(&c->trigger);

@@ -157,8 +157,8 @@ static enum err protect_entry(struct node *n, struct inode_id dir, struct bytes 
 	if (view_lookup(n->view, dir, name, &s) || !content_database_misleads(n->databases, &s))
 		return ERR_OK;
 	step_report(&n->step, true,
-		    "cannot remove %.100s: another device has changed the database while it is in "
-		    "use here. Close it first",
+		    "cannot remove %.100s: another computer has changed the database while it is "
+		    "in use here. Close it first",
 		    (const char *)s.name);
 	return ERR_BUSY;
 }
@@ -202,7 +202,7 @@ static enum err refuse_late(struct node *n)
 {
 	step_report(&n->step, true,
 		    "cannot change a file yet: its version is weeks old, and newer ones may still "
-		    "arrive. Connect the device that wrote it, and run: peerfs wait");
+		    "arrive. Connect the computer that wrote it, and run: peerfs wait");
 	return ERR_UNREACHABLE;
 }
 

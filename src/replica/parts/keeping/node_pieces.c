@@ -339,8 +339,8 @@ enum err node_pieces_wrong(struct node *n, struct event *ev)
 	const struct roster_member *m = roster_find(n->roster, &p->device);
 	if (fetch_wrong(n->fetch, &n->step, ev->peer, ev->piece.stored) && !p->wrong++ && m)
 		step_report(&n->step, true,
-			    "%s sent damaged data, which is being fetched from other devices. On "
-			    "that device, run: peerfs scrub",
+			    "%s sent damaged data, which is being fetched from other computers. On "
+			    "that computer, run: peerfs scrub",
 			    m->name);
 	return ERR_OK;
 }

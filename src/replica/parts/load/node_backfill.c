@@ -684,9 +684,10 @@ static enum err node_backfill_tick(struct node *n)
 	if (p)
 		return ask(n, p);
 	if (!b->gap.has_own)
-		step_report(&n->step, false,
-			    "no member has supplied all older versions of files, so the history on "
-			    "this device is complete only from the checkpoint that it has loaded");
+		step_report(
+			&n->step, false,
+			"no computer has supplied all older versions of files, so the history on "
+			"this computer is complete only from the checkpoint that it has loaded");
 	if (b->is_searching || !awaits_fragments(n))
 		return close_gap(n, b->gap.start_ms);
 	b->waiting_usec = n->now;

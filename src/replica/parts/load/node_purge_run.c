@@ -376,7 +376,7 @@ static bool must_cancel(const struct node *n)
 static void cancel(struct node *n)
 {
 	step_report(&n->step, true,
-		    "a purge is cancelled, because this device is no longer an admin. Run peerfs "
+		    "a purge is cancelled, because this computer is no longer an admin. Run peerfs "
 		    "purge on an admin.");
 	node_purge_cancel_request(n->purge);
 }

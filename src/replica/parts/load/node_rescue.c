@@ -355,8 +355,8 @@ static enum err end_search(struct node *n)
 
 	if (left_out)
 		step_report(&n->step, true,
-			    "cannot save the changes that this device made while it was retired: "
-			    "%s. They stay quarantined. To apply them, run on another device: "
+			    "cannot save the changes that this computer made while it was retired: "
+			    "%s. They stay quarantined. To apply them, run on another computer: "
 			    "peerfs accept DEVICE",
 			    err_text(left_out));
 	state.checkpoint = r->searched;
@@ -392,7 +392,7 @@ static enum err search(struct node *n)
 	n->rescue->retry_usec = n->now + RETRY_USEC;
 	give_up_search(n);
 	step_report(&n->step, true,
-		    "cannot compare this device's changes with a checkpoint: %s. It will be "
+		    "cannot compare this computer's changes with a checkpoint: %s. It will be "
 		    "retried. To check the store, run: peerfs fsck",
 		    err_text(e));
 	return e == ERR_NOMEM || e == ERR_IO ? e : ERR_OK;
@@ -478,11 +478,10 @@ enum err node_rescue_write(struct node *n, const struct rescue_entry *entry, uin
 void node_rescue_report(struct node *n, uint64_t *copies)
 {
 	if (*copies)
-		step_report(
-			&n->step, true,
-			"saved %llu %s with changes that the other members did not have. To list "
-			"those with conflict names, run: peerfs conflicts",
-			(unsigned long long)*copies, *copies == 1 ? "file" : "files");
+		step_report(&n->step, true,
+			    "saved %llu %s with changes that the other computers did not have. To "
+			    "list those with conflict names, run: peerfs conflicts",
+			    (unsigned long long)*copies, *copies == 1 ? "file" : "files");
 	*copies = 0;
 }
 
@@ -630,8 +629,8 @@ static enum err check_entry(struct node *n, const struct rescue_entry *entry)
 		return e;
 	path_of(entry, path);
 	step_report(&n->step, true,
-		    "%s: this device's version is incomplete: no connected device has the missing "
-		    "parts. For details, run peerfs why on the file or its conflict copy",
+		    "%s: this computer's version is incomplete: no connected computer has the "
+		    "missing parts. For details, run peerfs why on the file or its conflict copy",
 		    path);
 	return ERR_OK;
 }

@@ -215,7 +215,7 @@ static enum err refuse(struct step *s, const struct peer *to, enum refuse_code c
 				       .refuse = {(uint8_t)code, bytes_text(text)}};
 	enum err e = step_send(s, to->session, &m);
 
-	step_report(s, true, "refused a device that asked to join: %s", text);
+	step_report(s, true, "refused a computer that asked to join: %s", text);
 	return e ? e : fail(ERR_REFUSED);
 }
 
@@ -225,7 +225,7 @@ static enum err check_rules(struct step *s, const struct peer *joiner, enum role
 {
 	/* The joiner prints this text, up to 127 bytes. */
 	static const char text[] = "the folder needs a newer version of peerfs. Upgrade peerfs on "
-				   "this device, then join again";
+				   "this computer, then join again";
 	const struct wire_message m = {.type = WIRE_REFUSE,
 				       .refuse = {REFUSE_VERSION, bytes_text(text)}};
 	const uint32_t relevant = role == ROLE_HELPER ? RULES_OF_HELPERS : RULES_MASK;
@@ -379,13 +379,14 @@ static enum err refuse_for(struct step *s, const struct peer *to, enum people_ba
 	} refusals[BARS] = {
 		[BAR_USED_UP] = {REFUSE_USED, "this invitation has been used"},
 		[BAR_CANCELLED] = {REFUSE_REVOKED, "this invitation was revoked"},
-		[BAR_USER_REMOVED] = {REFUSE_REVOKED,
-				      "this invitation was revoked with a device that had used it"},
+		[BAR_USER_REMOVED] =
+			{REFUSE_REVOKED,
+			 "this invitation was revoked with a computer that had used it"},
 		[BAR_ISSUER_DEMOTED] =
 			{REFUSE_ROLE,
 			 "this invitation ended when its issuer was no longer an admin"},
 		[BAR_KEY_REVOKED] = {REFUSE_REVOKED,
-				     "the device was revoked after this invitation was made"},
+				     "the computer was revoked after this invitation was made"},
 	};
 
 	assert(bar != BAR_NONE && bar < BAR_ROLE_EXCEEDED);
@@ -404,10 +405,10 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 	if (e || !device_equal(&ev->join.device, &from->device))
 		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is not known here");
 	if (is_offered_to_another(history->people, &ev->join))
-		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is for another device");
+		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is for another computer");
 	if (roster_owner_would_mislead(r, &ev->join.device))
 		return refuse(s, from, REFUSE_REVOKED,
-			      "the device was once admitted under another owner key, and would "
+			      "the computer was once admitted under another owner key, and would "
 			      "trust that key. Join with another PEERFS_HOME");
 	const enum role present = roster_role(r, &ev->join.device);
 	if (present != ROLE_NONE) {
@@ -422,9 +423,9 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 		return refuse(s, from, REFUSE_EXPIRED, "this invitation has expired");
 	/* A clock that was ahead at the time of issue may at most double the lifetime. */
 	if (s->wall_ms < t.issued_ms && t.issued_ms - s->wall_ms > t.expires_ms - t.issued_ms)
-		return refuse(
-			s, from, REFUSE_EXPIRED,
-			"the inviting device's clock has gone back since this invitation was made");
+		return refuse(s, from, REFUSE_EXPIRED,
+			      "the inviting computer's clock has gone back since this invitation "
+			      "was made");
 	e = check_rules(s, from, t.role, history);
 	if (e)
 		return e;

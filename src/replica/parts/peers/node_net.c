@@ -51,7 +51,7 @@ static const char *name_of(struct node *n, const struct device_id *d)
 {
 	const struct roster_member *m = roster_find(n->roster, d);
 
-	return m ? m->name : "an unknown device";
+	return m ? m->name : "an unknown computer";
 }
 
 static bool is_former_member(const struct node *n, const struct device_id *d)
@@ -144,8 +144,8 @@ static enum err part_with_strangers(struct node *n)
  * they may hold new keys for it. */
 static enum err refuse_ended(struct node *n, struct peer *p)
 {
-	static const char text[] =
-		"this device's access has ended. An admin can extend it: peerfs until DEVICE DATE";
+	static const char text[] = "this computer's access has ended. An admin can extend it: "
+				   "peerfs until DEVICE DATE";
 	const enum err e =
 		step_send(&n->step, p->session,
 			  &(struct wire_message){.type = WIRE_REFUSE,
@@ -682,8 +682,8 @@ static bool is_rejoin_void(struct node *n, const struct peer *p)
 static enum err give_up_rejoin(struct node *n, struct peer *inviter)
 {
 	const char *why = is_former_member(n, &inviter->device)
-				  ? "the inviting device is no longer a member"
-				  : "this device was removed again while it was joining";
+				  ? "the inviting computer is no longer a member"
+				  : "this computer was removed again while it was joining";
 	struct action *a = step_act(&n->step, ACT_REFUSED);
 
 	if (!a)
@@ -813,8 +813,8 @@ static bool readable(struct node *n, const struct bundle *b)
 		return true;
 	if (!n->net->shut_told)
 		step_report(&n->step, true,
-			    "cannot read new changes: this device lacks their key. It receives the "
-			    "key when it connects to an admin's device");
+			    "cannot read new changes: this computer lacks their key. It receives "
+			    "the key when it connects to an admin");
 	n->net->shut_told = true;
 	return false;
 }

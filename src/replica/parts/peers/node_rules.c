@@ -185,11 +185,10 @@ static enum err node_rules_tick(struct node *n)
 	if (e != ERR_FULL || n->rules->warned_of_quota)
 		return e == ERR_FULL ? ERR_OK : e;
 	n->rules->warned_of_quota = true;
-	step_report(
-		&n->step, true,
-		"cannot record which merge rules the devices support: this device has used up "
-		"its share of the member list. To renew it, run on an admin: peerfs role DEVICE "
-		"ROLE");
+	step_report(&n->step, true,
+		    "cannot record which merge rules the computers support: this computer has used "
+		    "up its share of the member list. To renew it, run on an admin: peerfs role "
+		    "DEVICE ROLE");
 	return ERR_OK;
 }
 
@@ -206,8 +205,8 @@ static void note_refusal(struct node *n, const struct device_id *device, struct 
 	memcpy(state->refused_name, name.at, name.len);
 	state->refused_name[name.len] = '\0';
 	step_report(&n->step, true,
-		    "refused %s: its version of peerfs is too old. Upgrade peerfs on that device, "
-		    "then let it try again",
+		    "refused %s: its version of peerfs is too old. Upgrade peerfs on that "
+		    "computer, then let it try again",
 		    state->refused_name);
 }
 

@@ -87,13 +87,13 @@ const char *stand_in_refusal_text(uint8_t code)
 	case REFUSE_EXPIRED:
 		return "this invitation has expired";
 	case REFUSE_ROLE:
-		return "the device that issued this invitation is no longer an admin";
+		return "the computer that issued this invitation is no longer an admin";
 	case REFUSE_VERSION:
-		return "the folder needs a newer version of peerfs on this device";
+		return "the folder needs a newer version of peerfs on this computer";
 	case REFUSE_REVOKED:
-		return "this invitation was revoked, or is older than this device's revocation";
+		return "this invitation was revoked, or is older than this computer's revocation";
 	case REFUSE_ENDED:
-		return "this device's access has ended";
+		return "this computer's access has ended";
 	default:
 		return NULL;
 	}
