@@ -351,7 +351,8 @@ enum err host_release(struct host *h, uint64_t file, bool write)
 static bool is_stuck(struct host *h)
 {
 	return h->dead || files_broken(h->files) ||
-	       (h->health.no_space && sealer_wait(h->sealer, 0));
+	       (h->health.no_space && sealer_wait(h->sealer, 0)) ||
+	       node_publish_is_stalled(h->node);
 }
 
 bool host_settle(struct host *h, unsigned timeout_ms)

@@ -510,6 +510,15 @@ static bool check_after_loss(struct host *h, unsigned k, enum witness_failure wh
 	return (int64_t)has.len >= p->accepted[k];
 }
 
+/* A loss may leave a damaged draft, which never becomes a version. */
+static void assert_stop_does_not_wait(struct host *h)
+{
+	const uint64_t deadline_usec = clock_usec() + PATIENCE_MS * UINT64_C(1000);
+
+	(void)host_settle(h, PATIENCE_MS);
+	assert_true(clock_usec() < deadline_usec);
+}
+
 /* After the first few writes, lose only one in each stride. */
 static void lose_writes(enum witness_failure what, const char *workload, uint64_t stride)
 {
@@ -526,6 +535,7 @@ static void lose_writes(enum witness_failure what, const char *workload, uint64_
 
 		assert_true(is_whole || host_start_has_cut(h));
 		losses += !is_whole;
+		assert_stop_does_not_wait(h);
 		host_close(h);
 		OK(crashfix_open(&h));
 		assert_false(host_start_has_cut(h));

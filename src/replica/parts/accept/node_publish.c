@@ -4,6 +4,7 @@
 #include "replica/content/barrier.h"
 #include "replica/content/content_database.h"
 #include "replica/content/first_versions.h"
+#include "replica/content/pending_saves.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
@@ -73,6 +74,22 @@ bool node_publish_has_reader(const struct node *n, const struct event *ev)
 		return false;
 	/* A program that reads old files does not wait for the next save. */
 	return asks_for_new_block(n->publish, ev);
+}
+
+bool node_publish_is_stalled(struct node *n)
+{
+	if (outbox_busy(n->outbox)) /* a bundle is being sealed */
+		return false;
+	if (content_seals_since(n->content, UINT64_MAX)) /* a draft is being ingested */
+		return false;
+	const struct pending_save save = pending_saves_find(
+		n->content, &(struct saves_query){.includes_open = true}, n->now);
+
+	if (save.state != SAVE_STALLED)
+		return false;
+	const bool lacks_blocks = save.error == ERR_UNREACHABLE || save.error == ERR_BUSY;
+
+	return !lacks_blocks || !fetch_peers(n->fetch); /* a peer may still send them */
 }
 
 static bool is_hurry_over(struct node *n, const struct outbox_policy *p)

@@ -12,6 +12,8 @@ enum err node_publish_all(struct node *n) MUST_USE;
 /* Return true if an event shows that a program on another device waits for a block that was just
  * written here. */
 bool node_publish_has_reader(const struct node *n, const struct event *ev);
+/* Return true if only drafts that cannot be stored now remain to be published. */
+bool node_publish_is_stalled(struct node *n);
 
 extern const struct part node_publish_part;
 

@@ -3,6 +3,7 @@
 #include "pair.h"
 #include "replica/content/appends.h"
 #include "replica/content/barrier.h"
+#include "replica/parts/accept/node_publish.h"
 #include "replica/parts/query/node_query.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -190,6 +191,40 @@ static void a_stalled_save_is_found_after_all_others(void **state)
 	assert_true(inode_equal(save.inode, stalled));
 }
 
+static void publishing_is_stalled_when_only_a_failed_draft_remains(void **)
+{
+	assert_false(node_publish_is_stalled(p.a.node));
+	(void)pair_put(&p.a, "damaged", bytes_text("text"));
+	assert_false(node_publish_is_stalled(p.a.node));
+	pair_seal_fails(&p.a, ERR_DAMAGED);
+	pair_run(&p);
+	assert_true(node_publish_is_stalled(p.a.node));
+
+	(void)pair_put(&p.a, "other", bytes_text("text"));
+	assert_false(node_publish_is_stalled(p.a.node));
+	p.a.hold_bundles = true;
+	ingest();
+	OK(pair_step(&p.a, &(struct event){.kind = EV_CUT}));
+	assert_false(node_publish_is_stalled(p.a.node));
+	p.a.hold_bundles = false;
+	pair_bundle_now(&p.a, ERR_OK);
+	assert_true(node_publish_is_stalled(p.a.node));
+}
+
+static void a_draft_that_lacks_blocks_is_stalled_only_without_a_peer(void **)
+{
+	static const uint8_t contents[3 * PAIR_CHUNK] = {1, [PAIR_CHUNK] = 2, [2 * PAIR_CHUNK] = 3};
+	const struct inode_id inode = pair_put(&p.b, "f", BYTES_OF(contents));
+
+	pair_run(&p);
+	p.a.hold_seals = false;
+	OK(pair_close(&p.a, write_at(inode, 5), true));
+	assert_int_equal(state_at("/f"), SAVE_STALLED);
+	assert_false(node_publish_is_stalled(p.a.node));
+	pair_unlink(&p);
+	assert_true(node_publish_is_stalled(p.a.node));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -202,6 +237,8 @@ int main(void)
 		TEST(a_file_that_was_opened_again_counts_briefly),
 		TEST(delayed_appends_are_committed_on_request),
 		TEST(a_stalled_save_is_found_after_all_others),
+		TEST(publishing_is_stalled_when_only_a_failed_draft_remains),
+		TEST(a_draft_that_lacks_blocks_is_stalled_only_without_a_peer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
