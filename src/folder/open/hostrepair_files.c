@@ -12,10 +12,12 @@
  * I1  contents are replaced only by later contents of the same inode
  * I2  a copy gets its name only when it is complete
  * I3  while anything is missing, a removal is repeated only to give the name to another entry
+ * I4  a SQLite journal stays on this device, and belongs to the counterpart of its own database
  */
 #include "folder/open/hostrepair_files.h"
 #include "folder/host_impl.h"
 #include "folder/tour.h"
+#include "replica/content/sidecars.h"
 #include "replica/parts/fs/node_plain.h"
 #include "replica/parts/repair/node_salvage_redo.h"
 #include "replica/tree/query/gitdir.h"
@@ -451,6 +453,74 @@ static enum err restore_once(struct run *run, struct inode_id *id)
 	return e ? e : put_id(run->written, item->inode, *id);
 }
 
+/* Find the counterpart of the current journal's database.  Return false if none was restored. */
+static bool find_database(struct run *run, struct bytes name, struct shown *ret)
+{
+	lock_both(run);
+	const bool is_found = !node_lookup(run->from->node, run->entry.at, name, ret) &&
+			      translate(run->written, &ret->id) &&
+			      !node_find(run->to->node, ret->id, ret);
+
+	unlock_both(run);
+	return is_found;
+}
+
+/* Copy the current journal to a sidecar of a database.  I4 */
+static enum err copy_journal(struct run *run, const struct shown *database, enum sqlite_kind kind)
+{
+	const struct view_attr *a = &run->item->a;
+	auto_wr name = {0};
+
+	wr_raw(&name, database->name, database->name_len);
+	wr_raw(&name, sqlite_suffix(kind).at, sqlite_suffix(kind).len);
+	if (name.bad)
+		return fail(ERR_NOMEM);
+	struct event made = {.kind = EV_MAKE,
+			     .make = {database->at,
+				      wr_view(&name),
+				      {TYPE_FILE, a->mode, 0, a->has_owner, a->uid, a->gid},
+				      .open = true,
+				      .write = true,
+				      .sidecar = MAKE_COPIED_SIDECAR,
+				      .database = database->id}};
+	struct event unlink = {.kind = EV_UNLINK, .name = {database->at, wr_view(&name)}};
+	enum err e = step(run->to, &made);
+
+	if (e == ERR_EXIST) /* The database has kept its journal, or a program is using it. */
+		return ERR_OK;
+	if (e)
+		return e;
+	e = fill_copy(run, &made);
+	if (e)
+		(void)!step(run->to, &unlink);
+	run->tally->restored += !e;
+	const enum err closed = host_release(run->to, made.make.file, true);
+
+	return e ? e : closed;
+}
+
+/* Restore the current entry, which is a sidecar.  The tour has visited its database before. */
+static enum err restore_journal(struct run *run)
+{
+	struct inode_id id = run->item->inode;
+	struct shown database;
+	struct bytes name;
+	const enum sqlite_kind kind =
+		sqlite_kind_of((struct bytes){run->entry.name, run->entry.name_len}, &name);
+
+	if (kind == SQLITE_SHM) /* SQLite rebuilds it. */
+		return ERR_OK;
+	if (translate(run->written, &id)) /* An earlier run has restored it. */
+		return ERR_OK;
+	if (!find_database(run, name, &database)) /* If that is awaited, a later run gets both. */
+		return ERR_OK;
+	if (run->scope == REPAIR_NONE)
+		return ERR_AGAIN;
+	const enum err e = copy_journal(run, &database, kind);
+
+	return e ? e : put_id(run->written, id, id);
+}
+
 /* Count an entry that was not restored.  ERR_AGAIN means that it waits for a member. */
 static void note_error(struct run *run, const char *path, enum err e)
 {
@@ -483,12 +553,13 @@ static void visit(void *arg, const struct tour_item *item)
 	run->item = item;
 	lock_both(run);
 	enum err e = run->to->repair.stop ? ERR_CANCELED : describe(run);
+	const bool is_journal = sidecars_is_id(id);
 
 	unlock_both(run);
 	if (!e && run->is_missing)
-		e = restore_once(run, &id);
+		e = is_journal ? restore_journal(run) : restore_once(run, &id);
 	lock_both(run);
-	if (!e && run->scope >= run->needs)
+	if (!e && !is_journal && run->scope >= run->needs)
 		e = node_salvage_redo_attrs(&run->redo, item->file, id);
 	unlock_both(run);
 	if (e == ERR_AGAIN && run->wants_directories && put_id(run->awaited, item->inode, id))

@@ -218,6 +218,8 @@ static enum err create(struct content *c, struct step *s, struct event *ev)
 	e = make(c, s, &is, (struct bytes){0}, &f);
 	if (e)
 		return e;
+	if (ev->by_daemon)
+		announce(c, &is);
 	f->opens++;
 	f->writers += ev->make.write;
 	ev->make.inode = f->inode;

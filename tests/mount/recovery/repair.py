@@ -8,7 +8,9 @@ import itertools
 import os
 import random
 import shutil
+import sqlite3
 import subprocess
+import sys
 
 import pytest
 
@@ -32,6 +34,16 @@ SAMPLE = [("segments/0*", "zero", "keeper"), ("journal", "truncate", "alone"),
           ("packs/0*", "flip", "keeper"), ("packs/0*", "unreadable", "alone"),
           ("journal", "unreadable", "keeper"), ("journal", "unwritten", "alone"),
           ("index/*.run", "truncate", "alone")]
+JOB = """
+import sqlite3, sys
+db = sqlite3.connect("results.db", isolation_level=None)
+db.execute("pragma journal_mode=wal")
+db.execute("create table results(n)")
+for _ in sys.stdin:
+    db.execute("insert into results values (1)")
+    print(flush=True)
+db.close()
+"""
 
 
 def save(device, directory, count=12):
@@ -358,6 +370,68 @@ def a_copy_of_a_running_store_opens(make, late, company):
         if keeper:  # files that only the index describes wait for a member
             keeper.start()
         eventually(lambda: readable(a.dir) == files, what="the new files")
+
+
+def start_job(device):
+    return subprocess.Popen([sys.executable, "-c", JOB], cwd=device.path(), bufsize=0,
+                            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+
+def add_row(job):
+    job.stdin.write(b"\n")
+    assert job.stdout.readline()
+
+
+def rows_on(device):
+    with contextlib.closing(sqlite3.connect(device.path("results.db"))) as db:
+        return db.execute("select count(*) from results").fetchone()[0]
+
+
+def a_repair_shares_no_journal_of_a_database(make):
+    """SQLite would apply the old journal to the finished database, on every computer."""
+    a, keeper = begin(make, "keeper")
+    job, copy, late = start_job(a), a.home + "/copy", ["data", "index", "packs"]
+    add_row(job)
+    a.run("wait", "--pushed")
+    shutil.copytree(store_of(a), copy, ignore=lambda *_: late)
+    add_row(job)
+    a.run("gc")  # It writes the index.
+    subprocess.check_call(["cp", "-a", *late, copy], cwd=store_of(a))
+    add_row(job)
+    job.communicate()
+    a.run("wait", "--copies", "1")
+    stop(a)
+    shutil.rmtree(store_of(a))
+    os.rename(copy, store_of(a))
+    a.start()
+    assert "Repairing it" in a.log_text()
+    await_repair(a)
+    a.run("wait", "--pushed")
+    keeper.run("wait", "--pulled")
+    assert not glob.glob(keeper.path("*-wal")), os.listdir(keeper.dir)
+    assert rows_on(keeper) == 3
+
+
+def unpublished_transactions_survive(make):
+    a, keeper = begin(make, "keeper")
+    save(a, "published", 40)
+    a.run("gc", "docs", "--older-than", "0")
+    stop(keeper)
+    job = start_job(a)
+    add_row(job)
+    add_row(job)
+    crash(a)
+    job.kill()
+    job.communicate()
+    damage(segment(a), "flip")
+    a.run("fsck", "docs", "--repair")
+    a.start()
+    keeper.start()
+    await_repair(a)
+    a.run("wait", "--pushed")
+    keeper.run("wait", "--pulled")
+    assert not glob.glob(keeper.path("*-wal")), os.listdir(keeper.dir)
+    assert rows_on(keeper) == rows_on(a) == 2
 
 
 @pytest.mark.parametrize("sign", ["repair.new/journal", "repair.done", *(
