@@ -106,7 +106,9 @@ def rows_in(path):
 
 
 @pytest.mark.slow(2)
-def files_that_were_open_during_the_backup_do_not_replace_the_finished_ones(make):
+@pytest.mark.parametrize("restore", [restoring.restore_files, restoring.restore_image],
+                         ids=["files", "image"])
+def files_that_were_open_during_the_backup_do_not_replace_the_finished_ones(make, restore):
     nas, node = pair(make)
     nas.run("keep", "docs", "all")
     node.await_keeper()
@@ -124,7 +126,7 @@ def files_that_were_open_during_the_backup_do_not_replace_the_finished_ones(make
         db.execute("insert into results values (2)")
     node.run("wait", "--copies", "1")
     node.stop()
-    restoring.restore_files(node, backup)
+    restore(node, backup)
     node.start()
     node.run("wait", "--pushed")
     nas.run("wait", "--pulled")

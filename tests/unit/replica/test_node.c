@@ -430,9 +430,10 @@ static void test_a_leftover_draft_counts_from_its_last_write(void **state)
 		bool is_moved, is_newer;
 		uint64_t pause_usec;
 	} cases[] = {
-		{true, true, 60 * SECOND_USEC}, {true, false, 60 * SECOND_USEC},
-		{true, true, DAY_USEC},         {true, false, DAY_USEC},
-		{false, false, DAY_USEC}, /* as after the rollback of a disk image */
+		{true, true, 60 * SECOND_USEC},   {true, false, 60 * SECOND_USEC},
+		{true, true, DAY_USEC},           {true, false, DAY_USEC},
+		{false, true, 60 * SECOND_USEC}, /* a crash, or the rollback of a disk image */
+		{false, false, 60 * SECOND_USEC}, {false, false, DAY_USEC},
 	};
 
 	(void)state;

@@ -25,8 +25,9 @@
  * log has forked (log_fork.c).
  *
  * A backup may have drafts whose files this device has finished since.  Their versions must not
- * take the names from the finished ones.  The timestamps of a moved store therefore stay at the
- * last write to its drafts, for a minute or until the user changes something.
+ * take the names from the finished ones, and the rollback of a disk image looks like a crash. After
+ * every start with drafts, timestamps therefore stay at the last write to those drafts, for a
+ * minute or until the user changes something.
  *
  * I1  a device that has begun has an incarnation
  */
@@ -53,7 +54,7 @@ struct node_start {
 	bool was_outlived;
 	struct where left; /* the end of the incarnation that a moved store has left in this run */
 	uint64_t old_stamps_until_usec;
-	int64_t last_write_ms; /* to the drafts that a moved store has started with */
+	int64_t last_write_ms; /* to the drafts that the start has found */
 };
 
 enum err node_replay_inc(struct tree_state *tree, struct bytes body)
@@ -311,7 +312,7 @@ enum err node_begin(struct node *n)
 		return ERR_OK;
 	write_state_start(&n->write, log_current(n->log) != 0);
 	write_state_set_cuts_due(&n->write, true);
-	if (n->write.moved && content_works(n->content)) {
+	if (content_works(n->content)) {
 		n->start->old_stamps_until_usec = n->step.now + OLD_STAMPS_USEC;
 		n->start->last_write_ms = unpublished_last_write_ms(n->content, n->step.wall_ms);
 		hold_back_stamps(n);
