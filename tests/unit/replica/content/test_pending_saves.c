@@ -211,6 +211,24 @@ static void publishing_is_stalled_when_only_a_failed_draft_remains(void **)
 	assert_true(node_publish_is_stalled(p.a.node));
 }
 
+static void the_image_of_a_database_is_awaited_beside_a_failed_draft(void **)
+{
+	static const uint8_t page[512] = {1};
+	struct event wal = {.kind = EV_MAKE,
+			    .make = {INODE_ROOT, bytes_text("db-wal"), .what.type = TYPE_FILE,
+				     .open = true, .write = true, .sidecar = MAKE_COPIED_SIDECAR}};
+
+	wal.make.database = pair_put(&p.a, "db", BYTES_OF(page));
+	ingest();
+	(void)pair_put(&p.a, "damaged", bytes_text("text"));
+	pair_seal_fails(&p.a, ERR_DAMAGED);
+	OK(pair_step(&p.a, &wal));
+	OK(pair_write(&p.a, wal.make.file, 0, BYTES_OF(page)));
+	OK(pair_step(&p.a, &(struct event){.kind = EV_CUT}));
+	assert_int_equal(state_at(""), SAVE_STALLED);
+	assert_false(node_publish_is_stalled(p.a.node));
+}
+
 static void a_draft_that_lacks_blocks_is_stalled_only_without_a_peer(void **)
 {
 	static const uint8_t contents[3 * PAIR_CHUNK] = {1, [PAIR_CHUNK] = 2, [2 * PAIR_CHUNK] = 3};
@@ -238,6 +256,7 @@ int main(void)
 		TEST(delayed_appends_are_committed_on_request),
 		TEST(a_stalled_save_is_found_after_all_others),
 		TEST(publishing_is_stalled_when_only_a_failed_draft_remains),
+		TEST(the_image_of_a_database_is_awaited_beside_a_failed_draft),
 		TEST(a_draft_that_lacks_blocks_is_stalled_only_without_a_peer),
 	};
 
