@@ -6,6 +6,7 @@
 #include "cli/client/peek.h"
 #include "cli/term/progress.h"
 #include "os/companion.h"
+#include "os/dirlist.h"
 #include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -178,4 +179,41 @@ void exchange_client_remove(const char *id)
 	if (companion_is_running(exchange_place_process_directory(find_paths())))
 		(void)await_answer(id, &(struct progress){});
 	paths_remove(share_directory(id));
+}
+
+static bool has_id(const json_t *list, const char *id)
+{
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (field_is(json_array_get(list, i), "id", id))
+			return true;
+	return false;
+}
+
+/* A share's directory is made after its folder and its record, so ask after finding it. */
+static bool is_unused(const char *id)
+{
+	json_auto_t *status = peek_status(), *records = peek_daemon("guests", json_object());
+
+	if (!status || !records)
+		return false;
+	if (field_number(status, "folders_unopened")) /* One may be the guest's, or the original. */
+		return false;
+	if (has_id(json_object_get(status, "folders"), id))
+		return false;
+	return !has_id(json_object_get(records, "guests"), id);
+}
+
+bool exchange_client_remove_unused(void)
+{
+	const struct paths *p = find_paths();
+	auto_dirlist list = dirlist_open(AT_FDCWD, p ? exchange_place_shares_directory(p) : "");
+	bool has_removed = false;
+
+	while (dirlist_next(&list)) {
+		if (!exchange_place_is_id(list.name) || !is_unused(list.name))
+			continue;
+		exchange_client_remove(list.name);
+		has_removed = true;
+	}
+	return has_removed;
 }

@@ -21,6 +21,10 @@ enum exits exchange_client_await(const char *id, json_t **ret_state);
 /* Forget a share.  The process ends with the last one. */
 void exchange_client_remove(const char *id);
 
+/* Forget each share of which this computer has neither the guest's folder nor the record.  Returns
+ * true if there was one.  Call supervisor_wake() then. */
+bool exchange_client_remove_unused(void);
+
 /* Return the state of a share, or NULL if this computer does not have it.  Prints nothing. */
 json_t *exchange_client_state(const char *id);
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A guest works in one directory: who sees that, who can stop it, and how it ends."""
 
+import glob
 import os
 
 import pytest
@@ -229,6 +230,7 @@ def a_backup_that_brings_a_retired_guests_folder_back_says_how_to_remove_it(make
         assert [p["id"] for p in ann.status("acme-shared")["problems"]] == ["guest_ended"]
     cure(ann, "guest_ended", "note", slice(-1, None))
     assert folders(ann) == ["docs"] and read(ann.path("acme", "last")) == b"last"
+    assert not glob.glob(f"{ann.home}/data/exchanges/*")
 
 
 @pytest.mark.slow(3)

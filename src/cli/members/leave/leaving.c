@@ -8,6 +8,7 @@
 #include "cli/adopt/remains.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
+#include "cli/client/exchange_client.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/point.h"
@@ -557,6 +558,15 @@ static void keep_again(const char *folder, const json_t *survey)
 		    output_quote(folder));
 }
 
+/* A guest's folder can outlast its share, as after a restore.  Its exchange ends with it. */
+static void end_unused_exchanges(void)
+{
+	static struct paths p; /* too large for the stack */
+
+	if (exchange_client_remove_unused() && !client_paths(&p))
+		supervisor_wake(&p);
+}
+
 enum exits leaving_leave(const char *folder, bool keep_files, bool force, const json_t *heir)
 {
 	struct departure d = {.folder = folder, .force = force, .keep_files = keep_files};
@@ -576,5 +586,7 @@ enum exits leaving_leave(const char *folder, bool keep_files, bool force, const 
 	x = keep_files ? leave_and_keep(&d) : leave_and_delete(&d);
 	if (x && x != EXIT_PARTLY && kept)
 		keep_again(folder, kept);
+	if (!x)
+		end_unused_exchanges();
 	return x;
 }
