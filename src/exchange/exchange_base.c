@@ -119,6 +119,7 @@ static void set_pair(struct exchange_base *base, struct bytes path,
 	base->files -= old.side[EXCHANGE_OURS].type == EXCHANGE_FILE;
 	base->files += pair->side[EXCHANGE_OURS].type == EXCHANGE_FILE;
 	base->bytes += pair->side[EXCHANGE_OURS].size - old.side[EXCHANGE_OURS].size;
+	base->removals += is_empty(pair);
 	if (is_empty(pair))
 		(void)map_del(base->pairs, path);
 	else

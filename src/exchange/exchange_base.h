@@ -36,6 +36,7 @@ struct exchange_base {
 	struct map *paths[EXCHANGE_SIDES]; /* by id */
 	struct map *notes;
 	uint64_t files, bytes; /* in the pairs */
+	uint64_t removals; /* of pairs.  The records of those still have their paths. */
 	struct wr unsaved; /* records; the caller resets it */
 };
 

@@ -42,7 +42,8 @@ static void compact(struct exchange_log *log, const struct exchange_base *base)
 	auto_wr file = {};
 
 	exchange_base_dump(base, &file);
-	(void)!fdio_replace(log->dir, BASE_FILE, wr_view(&file), 0600);
+	if (!fdio_replace(log->dir, BASE_FILE, wr_view(&file), 0600))
+		log->compacted_removals = base->removals;
 	(void)close(log->fd);
 	log->fd = openat(log->dir, BASE_FILE, O_RDWR | O_CLOEXEC);
 	if (log->fd < 0 || fdio_size(log->fd, &log->size)) /* The next process loads it again. */
@@ -67,4 +68,12 @@ enum err exchange_file_save(struct exchange_log *log, struct exchange_base *base
 	if (log->size > 2 * log->compact_size + SLACK_BYTES)
 		compact(log, base);
 	return ERR_OK;
+}
+
+void exchange_file_drop_removed(struct exchange_log *log, const struct exchange_base *base)
+{
+	if (log->fd < 0 || base->unsaved.len)
+		return;
+	if (base->removals != log->compacted_removals)
+		compact(log, base);
 }

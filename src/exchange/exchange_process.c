@@ -119,12 +119,14 @@ static void answer_waiters(struct process *p)
 {
 	for (size_t i = p->waiter_count; i-- > 0;) {
 		struct waiter *w = &p->waiters[i];
-		const struct exchange_share *share = find_share(p, w->id);
+		struct exchange_share *share = find_share(p, w->id);
 
 		if (!w->until_usec)
 			w->until_usec = clock_usec() + FOLLOW_UP_USEC;
 		if (share && !exchange_share_has_caught_up(share, w->until_usec))
 			continue;
+		if (share)
+			exchange_share_drop_removed(share);
 		(void)send(w->fd, "", 1, MSG_NOSIGNAL);
 		(void)close(w->fd);
 		*w = p->waiters[--p->waiter_count];

@@ -597,3 +597,9 @@ bool exchange_share_has_caught_up(const struct exchange_share *s, uint64_t usec)
 {
 	return s->pause || exchange_queue_has_caught_up(&s->queue, usec);
 }
+
+void exchange_share_drop_removed(struct exchange_share *s)
+{
+	if (load_base(s)) /* A stopped share has not loaded it yet. */
+		exchange_file_drop_removed(&s->log, &s->queue.trees.base);
+}

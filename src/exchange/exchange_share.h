@@ -37,4 +37,8 @@ void exchange_share_retry(struct exchange_share *share);
 /* Return true if the exchange pauses, or each change up to a time has crossed or is stuck. */
 bool exchange_share_has_caught_up(const struct exchange_share *share, uint64_t usec);
 
+/* Erase the paths of removed entries from the share's files.  Call it before answering a command,
+ * which may be a purge. */
+void exchange_share_drop_removed(struct exchange_share *s);
+
 #endif

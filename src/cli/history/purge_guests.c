@@ -16,6 +16,8 @@ enum purge_guests_verdict purge_guests_judge(const struct purge_guests_facts *fa
 {
 	if (facts->is_removed)
 		return PURGE_GUESTS_REMOVED;
+	if (facts->is_lost)
+		return PURGE_GUESTS_LOST;
 	if (!facts->is_examined)
 		return PURGE_GUESTS_ELSEWHERE;
 	if (!facts->has_history && !facts->is_begun && !facts->has_entry)
@@ -116,6 +118,7 @@ static struct purge_guests_facts gather(const json_t *plan, const json_t *share,
 					const json_t *his_plan)
 {
 	return (struct purge_guests_facts){.is_removed = !json_object_get(share, "path"),
+					   .is_lost = field_is(share, "state", "lost"),
 					   .is_examined = his_plan != nullptr,
 					   .has_history = has_history(plan, his_plan),
 					   .is_begun = field_flag(his_plan, "requested") ||
@@ -140,13 +143,36 @@ static json_t *add_unreached(json_t *problems, json_t *share, const char *reason
 	return p;
 }
 
+/* Return the computer on which the user can purge a guest's folder.  *ret_folder is its name there.
+ */
+static const char *find_place(const json_t *share, const char **ret_folder)
+{
+	const bool is_lost = field_is(share, "state", "lost");
+	const bool is_here =
+		json_object_get(share, "guest_folder") && (is_lost || field_flag(share, "mine"));
+
+	*ret_folder = field_text(share, is_here ? "guest_folder" : "shared_as");
+	if (!is_lost)
+		return field_text(share, "computer");
+	return is_here ? "this computer" : "a computer that keeps it";
+}
+
+static void offer_mount(json_t *problem, const json_t *share)
+{
+	const char *folder;
+	json_auto_t *label =
+		json_sprintf("To delete the files, first run on %s", find_place(share, &folder));
+
+	problem_fix(problem, label ? json_string_value(label) : "Run", "peerfs mount %s DIR",
+		    output_quote(folder));
+}
+
 static void offer_purge(json_t *problem, const json_t *share, const json_t *entry, const char *key)
 {
-	const bool is_here = guest_terms_is_exchanged_here(share);
-	auto_free char *path =
-		path_in(field_text(share, is_here ? "guest_folder" : "shared_as"), entry, key);
+	const char *folder;
 	json_auto_t *label = json_sprintf("To see and erase that history, run on %s",
-					  field_text(share, "computer"));
+					  find_place(share, &folder));
+	auto_free char *path = path_in(folder, entry, key);
 
 	problem_fix(problem, label ? json_string_value(label) : "Run", "peerfs purge %s",
 		    output_quote(path));
@@ -157,6 +183,8 @@ static void report_verdict(json_t *problems, json_t *share, enum purge_guests_ve
 	static const char *const reasons[PURGE_GUESTS_VERDICTS] = {
 		[PURGE_GUESTS_REMOVED] =
 			"The shared directory was removed, and the guest still has its files.",
+		[PURGE_GUESTS_LOST] = "The share has ended, so deletions no longer cross, and "
+				      "that folder may still have the files.",
 		[PURGE_GUESTS_ELSEWHERE] =
 			"That folder has its own history, which this command could not examine.",
 		[PURGE_GUESTS_CUT_OFF] = "The guest was revoked, so nothing can be erased on the "
@@ -168,7 +196,11 @@ static void report_verdict(json_t *problems, json_t *share, enum purge_guests_ve
 			"Its history may have work of the guest that has never crossed."};
 
 	assert(reasons[verdict]);
-	offer_purge(add_unreached(problems, share, reasons[verdict]), share, share, "inside");
+	json_t *problem = add_unreached(problems, share, reasons[verdict]);
+
+	if (verdict == PURGE_GUESTS_LOST)
+		offer_mount(problem, share);
+	offer_purge(problem, share, share, "inside");
 }
 
 /* ---- one guest ---- */
@@ -241,10 +273,21 @@ static void start_share(const json_t *plan, json_t *share, json_t *problems)
 	check_former_paths(share, problems);
 }
 
+/* An exchange drops the names of deleted files when a command waits for it. */
+static void await_own_exchange(const json_t *plan)
+{
+	json_auto_t *folder = peek_folder(field_text(plan, "folder"));
+	json_auto_t *before = exchange_client_state(field_text(folder, "id")), *after = nullptr;
+
+	if (field_flag(before, "running")) /* The purged folder is itself a guest's. */
+		(void)exchange_client_await(field_text(folder, "id"), &after);
+}
+
 void purge_guests_start(const json_t *plan, json_t *problems)
 {
 	const json_t *shares = json_object_get(plan, "guests");
 
+	await_own_exchange(plan);
 	show_guests_complete(shares);
 	for (size_t i = 0; i < json_array_size(shares); i++)
 		start_share(plan, json_array_get(shares, i), problems);

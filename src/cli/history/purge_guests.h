@@ -13,6 +13,7 @@
 
 struct purge_guests_facts { /* about the purged path in one guest's folder */
 	bool is_removed; /* the shared directory */
+	bool is_lost; /* No computer can run the exchange any more. */
 	bool is_examined; /* This computer runs the exchange, and has a plan for his folder. */
 	bool has_history, is_begun; /* An earlier command has begun his purge. */
 	bool has_entry; /* A current entry is or was there. */
@@ -27,6 +28,7 @@ enum purge_guests_verdict {
 	PURGE_GUESTS_AWAIT,
 	/* The purge does not reach his folder: */
 	PURGE_GUESTS_REMOVED,
+	PURGE_GUESTS_LOST,
 	PURGE_GUESTS_ELSEWHERE,
 	PURGE_GUESTS_CUT_OFF,
 	PURGE_GUESTS_BEHIND,
@@ -38,7 +40,7 @@ enum purge_guests_verdict purge_guests_judge(const struct purge_guests_facts *fa
 
 /* Start the purges for the "guests" of a plan that has been started.  Each guest gets "done".  One
  * whose purge must be awaited also gets its plan as "awaited_plan".  Each folder that is not
- * reached adds a problem. */
+ * reached adds a problem.  The exchanges also forget the names of the deleted files. */
 void purge_guests_start(const json_t *plan, json_t *problems);
 
 /* Take the result of that wait, and remove "awaited_plan". */

@@ -332,16 +332,23 @@ static void print_personal(const json_t *files)
 	}
 }
 
+static json_t *describe_fate(const json_t *share)
+{
+	if (field_is(share, "state", "lost"))
+		return json_string(
+			"The share has ended, so only a purge of that folder erases them.");
+	if (field_flag(share, "mine"))
+		return json_string("They are erased too, or named.");
+	return json_sprintf("Only a purge on %s, which has invited the guest, erases them or "
+			    "confirms that they are gone.",
+			    field_text(share, "computer"));
+}
+
 static void print_guests(const json_t *shares)
 {
 	for (size_t i = 0; i < json_array_size(shares); i++) {
 		const json_t *share = json_array_get(shares, i);
-		json_auto_t *fate =
-			field_flag(share, "mine")
-				? json_string("They are erased too, or named.")
-				: json_sprintf("Only a purge on %s, which has invited the guest, "
-					       "erases them or confirms that they are gone.",
-					       field_text(share, "computer"));
+		json_auto_t *fate = describe_fate(share);
 
 		output_say("\"%s\", the folder of the guest %s, may have copies. %s",
 			   field_text(share, "shared_as"), field_text(share, "guest"),

@@ -169,6 +169,7 @@ def a_purge_erases_the_guests_copies(make):
     result = s.owner.json("purge", s.ours("logins"), "--yes")
     assert result["done"] and [guest["done"] for guest in result["guests"]] == [True]
     assert "digests" not in result
+    assert b"logins" not in read(f"{s.owner.home}/data/exchanges/{s.id}/base")
     assert not can_restore(s, "logins/hers") and not can_restore(s, "logins/his")
     assert can_restore(s, "other")
 

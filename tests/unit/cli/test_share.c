@@ -173,6 +173,7 @@ static void a_purge_reaches_only_what_has_crossed(void **)
 		{{EXAMINED, .has_history = true, .is_behind = true}, PURGE_GUESTS_START},
 		{{EXAMINED, .has_history = true, .is_begun = true}, PURGE_GUESTS_START},
 		{{EXAMINED, .is_begun = true}, PURGE_GUESTS_AWAIT},
+		{{.is_lost = true}, PURGE_GUESTS_LOST},
 		{{EXAMINED, .has_entry = true, .is_behind = true}, PURGE_GUESTS_BEHIND},
 		{{EXAMINED, .has_history = true, .has_own_work = true}, PURGE_GUESTS_OWN_WORK},
 		{{EXAMINED, .has_history = true, .is_cut_off = true}, PURGE_GUESTS_CUT_OFF},
