@@ -31,6 +31,18 @@ def files_in(top):
             if isinstance(what, bytes) and path not in NOTICES}
 
 
+def pid_on(device):
+    """Return the process of the exchange, which has its directory as the working directory."""
+    wanted = os.path.realpath(os.path.join(device.home, "run", "exchange"))
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        try:
+            if os.readlink(f"/proc/{pid}/cwd") == wanted:
+                return int(pid)
+        except OSError:
+            continue
+    return None
+
+
 class Share:
     """The owner invites a guest to a directory of the folder, and he joins."""
 
@@ -82,15 +94,7 @@ class Share:
         eventually(lambda: differences() == [] or self.state() is None)
 
     def pid(self):
-        """Return the process of the exchange, which has its directory as the working directory."""
-        wanted = os.path.realpath(os.path.join(self.owner.home, "run", "exchange"))
-        for pid in filter(str.isdigit, os.listdir("/proc")):
-            try:
-                if os.readlink(f"/proc/{pid}/cwd") == wanted:
-                    return int(pid)
-            except OSError:
-                continue
-        return None
+        return pid_on(self.owner)
 
     def kill(self):
         def has_killed():

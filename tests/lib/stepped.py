@@ -4,12 +4,15 @@
 import ctypes
 import os
 import signal
+import socket
+import struct
 import subprocess
 import tempfile
 
 from devices import PATIENCE, PEERFS
 
 TRACEME, DETACH, SYSCALL = 0, 17, 24
+HEADER, PART = struct.Struct("PIPN"), struct.Struct("PN")  # the start of msghdr, and iovec
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -58,6 +61,28 @@ class Stepped:
             assert not self.ended, f"the command ended first: {self.finish(None)}"
             self.step()
         return self
+
+    def request(self):
+        """Return the control request with which the command is stopped in sendmsg(), or b"".
+
+        The number of that call depends on the processor, so this looks for a message header with
+        no address and one part."""
+        def fetch(address, size):
+            return os.pread(memory.fileno(), size, address)
+
+        with open(f"/proc/{self.process.pid}/syscall", encoding="ascii") as call:
+            words = call.read().split()
+        if len(words) < 7 or int(words[3], 16) != socket.MSG_NOSIGNAL:
+            return b""
+        with open(f"/proc/{self.process.pid}/mem", "rb", buffering=0) as memory:
+            try:
+                name, _, parts, count = HEADER.unpack(fetch(int(words[2], 16), HEADER.size))
+                if name or count != 1:
+                    return b""
+                address, size = PART.unpack(fetch(parts, PART.size))
+                return fetch(address, min(size, 4096))
+            except (OSError, OverflowError, struct.error):  # It is another call.
+                return b""
 
     def send(self, number):
         if not self.ended:

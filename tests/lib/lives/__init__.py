@@ -6,7 +6,8 @@
     steps    the table of steps, which the decorator @step fills
     joining  every way into a folder, and a second folder
     changes  roles, labels, papers, going offline, backups, and every way out
-    guests   a guest's share
+    guests   a guest's share, and what may remain of it
+    purges   a purge of a file that the guest has got
     gateway  logins and links
     work     the files that everybody saves after each step
     probes   what the checks see on a computer
@@ -14,6 +15,7 @@
     arrival  the second outcome: a saved file arrives, or status says that it has not
     safety   the third outcome: "safe" is true
     advice   the fourth outcome: a printed command succeeds, and ends its problem
+    errors   the fifth outcome: a command that succeeds prints no error
     faults   the known faults, and how a story tolerates or shows one
     story    the order of all this, for a seed or for a written story
 

@@ -63,6 +63,8 @@ def applies(world, place, words):
             return not subject.removal
         case ["retire", name, *_] if name == GUEST:
             return world.share.inviter.removal and world.share.guest.is_online
+        case ["leave", name, "--force"] if name == GUEST_FOLDER:
+            return world.share.is_removed and place is world.share.inviter
     return False
 
 

@@ -3,6 +3,7 @@
 
 import contextlib
 import dataclasses
+import os
 import shutil
 import subprocess
 
@@ -13,6 +14,7 @@ from .model import GUEST, GUEST_FOLDER
 from .steps import step
 
 REFUSED = 9
+LAST_RUN = "data/last-run"
 
 
 def promotions(world):
@@ -88,12 +90,25 @@ def copy_tree(source, target):
     subprocess.check_call(["cp", "-a", source, target])
 
 
-@step(2, lambda world: [(c,) for c, in travellers(world) if c.person != GUEST and not c.backup])
-def back_up(world, computer):
+def backups(world):
+    return [(c, release) for c, in travellers(world) if c.person != GUEST and not c.backup
+            for release in ("current", "0.11")]
+
+
+def backup_weight(world):
+    """Favour a backup while there is some access that it could bring back."""
+    has_guest = world.share and world.share.is_open()
+    return 10 if has_guest or any(one.state == "open" for one in world.passes) else 2
+
+
+@step(backup_weight, backups)
+def back_up(world, computer, release):
     """The backup is paused, so that a restored computer starts offline."""
     computer.run("pause")
     computer.stop()
     copy_tree(computer.home, computer.home + "-backup")
+    if release == "0.11":  # It lacks the file that shows a restore.
+        os.unlink(f"{computer.home}-backup/{LAST_RUN}")
     computer.run("daemon", "start")
     computer.run("resume")
     computer.backup = (world.round, dataclasses.replace(computer.memory), computer.role)
@@ -109,11 +124,25 @@ def restore_backup(world, computer):
     claimed = safety.before_loss(world, computer)
     computer.stop()
     copy_tree(computer.home + "-backup", computer.home)
+    # Without that file, it takes a later change, which each writer has sent after its backup.
+    computer.must_notice_restore = (os.path.exists(f"{computer.home}/{LAST_RUN}")
+                                    or computer.can_write())
     computer.run("daemon", "start")
     computer.restored_to, computer.memory, _ = computer.backup
     computer.is_online, computer.backup = False, None
     gateway.note_restore(world, computer)
     safety.after_loss(world, computer, claimed)
+
+
+def check_restores_are_told(world):
+    """A restore ends logins and links, so status must mention it."""
+    def notes(computer):
+        return [note["id"] for note in computer.json("status")["device_problems"]]
+
+    for computer in world.online():
+        if computer.must_notice_restore:
+            eventually(lambda: "restored" in notes(computer), what=f"the note of {computer}")
+            computer.must_notice_restore = False
 
 
 @contextlib.contextmanager

@@ -111,8 +111,12 @@ def save_linked_file(world, link, way):
         os.rename(path + ".tmp", path)
 
 
-@step(5, lambda world: [(one,) for one in world.passes
-                        if one.state == "open" and not one.fault and hosts(world)])
+def open_passes(world):
+    return [(one,) for one in world.passes
+            if one.state == "open" and not one.fault and hosts(world)]
+
+
+@step(lambda world: 100 if world.gateway.device.backup else 5, open_passes)
 def end_pass(world, one):
     world.gateway.device.run(*one.ending)
     one.state = "ended"

@@ -1,13 +1,20 @@
 # SPDX-License-Identifier: MIT
-"""A guest's share."""
+"""A guest's share, and what may remain of it."""
 
+import contextlib
+import glob
 import os
+import signal
 
-from devices import eventually, write
+import exchanges
+from devices import eventually, freeze, write
+from stepped import Stepped
 
 from . import changes, probes, user, work
 from .model import GUEST, GUEST_FOLDER, Share
 from .steps import step
+
+LAST_COPY = 13
 
 
 @step(8, lambda world: [(by,) for by in world.admins()
@@ -84,20 +91,83 @@ def has_held_files(inviter):
     return "that never crossed" in " ".join(inviter.run("status", code=None).split())
 
 
-@step(2, lambda world: [(by, way) for by, in enders(world) for way in ("plainly", "keepers-first")])
+def retire_on_terminal(world, by):
+    said = user.answer_all(user.start(by, "retire", GUEST))
+    if "anyway?" in said or "without that work?" in said:  # A computer was too slow to answer.
+        world.share.is_drained = False
+
+
+def retire_after_keepers(world):
+    """Let the keepers hear of the end and leave, between the inviter's list of members and their
+    retirement.  Returns false if the command refuses, because a computer was too slow to answer."""
+    inviter = world.share.inviter
+    keepers = probes.keepers_of_share(world, but=inviter)
+    pids = [keeper.pid() for keeper in keepers]
+    command = Stepped(inviter, "retire", GUEST, "--json")
+    command.until(lambda: command.ended or b'"remove":true' in command.request())
+    if command.ended:
+        command.finish(LAST_COPY)
+        return False
+    with contextlib.ExitStack() as frozen:
+        for pid in pids:
+            frozen.callback(os.kill, pid, signal.SIGCONT)
+            freeze(pid)
+        command.until(lambda: b'"uninvite"' in command.request())
+    for keeper in keepers:
+        eventually(lambda: GUEST_FOLDER not in keeper.folders(), what=f"{keeper} to leave")
+    said = command.finish()
+    assert '"errors"' not in said, f"the retirement has succeeded, but printed an error: {said}"
+    return True
+
+
+def retirements(world):
+    return [(by, way) for by, in enders(world)
+            for way in ("plainly", "keepers-first", "keepers-leave")
+            if way != "keepers-leave" or by is world.share.inviter]
+
+
+@step(lambda world: 50 if any(c.backup for c in world.members()) else 2, retirements)
 def retire_guest(world, by, way):
-    guest, inviter = world.share.guest, world.share.inviter
+    share = world.share
+    guest, inviter = share.guest, share.inviter
+    share.is_drained = True
     if way == "keepers-first":
         for keeper in probes.keepers_of_share(world, but=inviter):
             inviter.run("retire", keeper.name, GUEST_FOLDER, "--force")
     with user.watched(inviter):
-        user.answer_all(user.start(by, "retire", GUEST))
+        if way != "keepers-leave" or not retire_after_keepers(world):
+            retire_on_terminal(world, by)
         eventually(lambda: guest.status()["retired"], what="the end of the guest's access")
         eventually(lambda: GUEST_FOLDER not in inviter.folders() or has_held_files(inviter),
                    what="the end of the share")
         if GUEST_FOLDER in inviter.folders():
-            user.answer_all(user.start(inviter, "retire", GUEST))
+            retire_on_terminal(world, inviter)
         assert GUEST_FOLDER not in inviter.folders()
-    guest.removal = "retired"
-    for computer in world.members():
-        computer.backup = None  # It has the guest's folder.
+    guest.removal, share.is_removed = "retired", True
+
+
+def judge_remains(world, computer):
+    """Return what is wrong with the remains of a removed share on a computer, or None."""
+    share, folder = world.share, computer.folders().get(GUEST_FOLDER)
+    if not folder:
+        if exchanges.pid_on(computer) or glob.glob(f"{computer.home}/data/exchanges/*"):
+            return "its exchange remains"
+        return None
+    if computer is not share.inviter:  # R31
+        return "a keeper still has the folder" if share.is_drained else None
+    # A backup has brought it back.
+    problems = folder["problems"]
+    if not any(fix["command"].startswith("peerfs leave") for p in problems for fix in p["fixes"]):
+        return f"nothing says how to remove the folder: {problems}"
+    if share.is_drained and any(problem["severity"] != "note" for problem in problems):
+        return f"the folder raises an alarm: {problems}"
+    return None
+
+
+def check_remains(world):
+    """A removed share leaves nothing, or one folder without an alarm that says how to delete it."""
+    if not world.share or not world.share.is_removed:
+        return
+    for computer in world.online():
+        eventually(lambda: judge_remains(world, computer) is None,
+                   what=f"the end of the share on {computer}")

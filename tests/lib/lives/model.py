@@ -13,7 +13,10 @@ import dataclasses
 import functools
 import os
 
+import barrier
 from devices import Device
+
+from . import errors
 
 PEOPLE = ("ann", "bob", "cat")
 GUEST = "dan"
@@ -47,6 +50,7 @@ class Computer(Device):
         self.survivors = []  # its safe secrets that are newer than its restored backup
         self.backup = None
         self.restored_to = None  # the round of the backup from which it was last restored
+        self.must_notice_restore = False
         self.environ["HOME"] = os.path.join(top, name + "-files")
         os.mkdir(self.environ["HOME"])
         self.dir = self.mount_point("docs")
@@ -54,6 +58,17 @@ class Computer(Device):
 
     def __repr__(self):
         return self.name
+
+    def run(self, *args, code=0, typed=""):
+        """Run a command.  If its text is for the user and it must succeed, it prints no error."""
+        if code != 0 or "--json" in args:
+            return super().run(*args, code=code, typed=typed)
+        barrier.turn_to(self)
+        done = errors.run_coloured(self.command(self.program, *args), self.environ, typed)
+        self.code, self.error = done.returncode, done.stderr
+        assert self.code == 0, f"{self}: {args}: exit {self.code}: {done.stdout}{self.error}"
+        errors.check_none(self.error)
+        return done.stdout
 
     @functools.cached_property
     def id(self):
@@ -112,6 +127,8 @@ class Share:
     guest: Computer
     inviter: Computer
     was_renamed: bool = False
+    is_removed: bool = False  # The inviter has retired the guest, and removed his folder.
+    is_drained: bool = False  # The user did not have to give up any of his work for that.
 
     def is_open(self):
         return not self.guest.removal and not self.inviter.removal

@@ -7,8 +7,8 @@ semicolons between the steps.  A random story is printed in that form, so that i
 
 import random
 
-from . import advice, arrival, changes, gateway, joining, leaks, probes, safety, work
-from . import guests  # noqa: F401  It only adds steps.
+from . import advice, arrival, changes, gateway, guests, joining, leaks, probes, safety, work
+from . import purges  # noqa: F401  It only adds a step.
 from .model import World
 from .steps import STEPS
 
@@ -22,10 +22,11 @@ def text_of(step, arguments):
     return " ".join(map(str, (step.name, *arguments)))
 
 
-def weight_of(step, number):
+def weight_of(world, step, number):
+    weight = step.weight(world)
     if number < OPENING:
-        return step.weight if step.is_door else 0
-    return step.weight * LATE_DOOR if step.is_door else step.weight
+        return weight if step.is_door else 0
+    return weight * LATE_DOOR if step.is_door else weight
 
 
 def random_steps(world, seed):
@@ -37,7 +38,8 @@ def random_steps(world, seed):
     for number in range(LENGTH):
         steps = [other for _, other in sorted(STEPS.items())
                  if other.choices(world) and (other.is_door or other is not step)]
-        step, = rng.choices(steps, [weight_of(step, number) * taste[step.name] for step in steps])
+        step, = rng.choices(steps, [weight_of(world, step, number) * taste[step.name]
+                                    for step in steps])
         choices, duties = step.choices(world), world.with_duties()
         yield step, rng.choices(choices, [PROMINENCE ** any(c in duties for c in choice[-2:])
                                           for choice in choices])[0]
@@ -65,6 +67,8 @@ def check_round(world):
                 arrival.check_sealed_copies(world, author, secret)
                 safety.check_newest_secret(world, author, secret)
     gateway.check(world)
+    changes.check_restores_are_told(world)
+    guests.check_remains(world)
 
 
 def work_and_check(world):
@@ -80,6 +84,7 @@ def conclude(world):
             changes.come_back(world, computer)
             work_and_check(world)
     advice.follow_advice(world)
+    guests.check_remains(world)
     leaks.check_no_leak(world)
     leaks.check_no_hidden_leak(world)
     arrival.check_papers(world)

@@ -11,6 +11,7 @@ from papers import name_of
 from terminal import RECOVERY_OFFER, Terminal
 from watching import ask_daemon
 
+from . import errors
 from .model import Paper
 
 WHOSE = re.compile(r"own computer|same person|yours")
@@ -44,7 +45,8 @@ def answer_all(terminal, is_own=True):
     """Answer every question.  Returns the output of the command, which must succeed."""
     while answer_next(terminal, is_own):
         pass
-    return terminal.finish()
+    errors.check_none(terminal.finish())
+    return terminal.text
 
 
 def note_answer(computer, other):

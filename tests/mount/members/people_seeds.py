@@ -14,12 +14,12 @@ from lives import faults, story
 from lives.faults import *  # noqa: F401, F403  tests/exceptions names these exceptions
 
 FIXED_SEEDS = {
-    21: "ann recovers the folder with her paper",
-    24: "a guest's inviter is stolen, and no other computer has his folder",
-    39: "a writer with two computers prints a paper",
-    45: "the only colleague removes his own label",
-    69: "a guest's inviter is stolen, and only a writer has his folder too",
-    139: "a computer with a guest and a gateway is restored from a backup",
+    38: "the only colleague removes his own label",
+    62: "a guest's inviter is stolen, and no other computer has his folder",
+    117: "ann recovers the folder with her paper",
+    186: "a writer with two computers prints a paper",
+    236: "a computer with a guest and a gateway is restored from a backup",
+    342: "a guest's inviter is stolen, and only a writer has his folder too",
 }
 COMMIT_SEEDS = 40 if FULL else 4
 STORIES = {
@@ -36,10 +36,13 @@ STORIES = {
     "a_secret_without_a_reader":
         "invite_by_name ann1 bob keep",
     "saving_after_a_restored_backup":
-        "invite_by_name ann1 bob keep; print_paper ann1; back_up ann1; restore_backup ann1",
-    "a_restored_gateway":
-        "invite_by_name ann1 bob keep; log_in ann1 bob1; back_up ann1; end_pass login-bob1; "
+        "invite_by_name ann1 bob keep; print_paper ann1; back_up ann1 current; "
         "restore_backup ann1",
+    "a_restored_gateway":
+        "invite_by_name ann1 bob keep; log_in ann1 bob1; back_up ann1 current; "
+        "end_pass login-bob1; restore_backup ann1",
+    "a_gateway_is_restored_from_the_last_release":
+        "add_nas ann1; make_link ann2; back_up ann2 0.11; end_pass offer-1; restore_backup ann2",
     "the_inviter_is_away":
         "add_nas ann1; invite_guest ann1; go_offline ann1",
     "a_guest_renames_a_project":
@@ -48,8 +51,12 @@ STORIES = {
     "a_guests_result_is_ignored":
         "pair_own ann1 keep; invite_guest ann1; guest_saves_ignored; retire_guest ann2 plainly",
     "a_restored_inviter":
-        "add_nas ann1; invite_guest ann1; back_up ann1; label ann1 ann1 ann; restore_backup ann1; "
-        "come_back ann1; label ann1 ann1 nothing",  # The last round lets any old version arrive.
+        "add_nas ann1; invite_guest ann1; back_up ann1 current; label ann1 ann1 ann; "
+        "restore_backup ann1; come_back ann1; "
+        "label ann1 ann1 nothing",  # The last round lets any old version arrive.
+    "a_backup_brings_back_a_retired_guests_folder":
+        "add_nas ann1; invite_guest ann1; back_up ann1 current; retire_guest ann1 plainly; "
+        "restore_backup ann1",
     "a_recovery_without_the_inviter":
         "invite_by_name ann1 bob keep; print_paper ann1; invite_guest ann1; recover ann1 bob1",
     "the_last_keeper_of_a_guest_is_stolen":
@@ -66,6 +73,13 @@ STORIES = {
         "invite_guest bob1; retire_guest bob1 plainly",
     "a_keeper_is_retired_from_a_share":
         "pair_own ann1 keep; invite_guest ann1; retire_guest ann1 keepers-first",
+    "a_keeper_leaves_a_share_by_itself":
+        "add_nas ann1; invite_guest ann1; retire_guest ann1 keepers-leave",
+    "a_shared_file_is_purged":
+        "invite_guest ann1; purge_shared_note ann1",
+    "a_purge_with_and_without_the_inviter":
+        "pair_own ann1 keep; invite_guest ann1; purge_shared_note ann2; "
+        "revoke ann2 ann1 everywhere; purge_shared_note ann2",
 }
 
 
