@@ -6,6 +6,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/folders_mounts.c \
 	src/daemon/folders_say.c \
 	src/daemon/handover.c src/daemon/handover.h \
+	src/daemon/folders_stop.c src/daemon/folders_stop.h \
 	src/daemon/join_wait.c src/daemon/join_wait.h \
 	src/daemon/manager.c src/daemon/manager.h \
 	src/daemon/port.c src/daemon/port.h \

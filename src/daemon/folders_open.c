@@ -13,6 +13,7 @@
 #include "base/format.h"
 #include "base/values.h"
 #include "daemon/folders_impl.h"
+#include "daemon/folders_stop.h"
 #include "daemon/join_wait.h"
 #include "daemon/port_mapping.h"
 #include "daemon/unopened.h"
@@ -22,7 +23,6 @@
 #include "folder/metering.h"
 #include "folder/open/hostrepair.h"
 #include "folder/open/recovery_build.h"
-#include "folder/outgoing.h"
 #include "net/circuit.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
@@ -38,7 +38,6 @@
 #include <unistd.h>
 
 #define MARKER ".new-" /* followed by the folder's name */
-#define CLOSE_MS 5000
 #define INVITE_SETTLE_MS 5000 /* well below the silence that ends a pairing */
 #define REJOIN_SETTLE_MS 5000
 #define READ_TIMEOUT_S 20 /* as in conf.c, for folders without a section */
@@ -348,25 +347,6 @@ void folders_open_all(struct daemon *d, struct handover *from)
 	share_cache(d);
 }
 
-static enum err do_nothing(void *)
-{
-	return ERR_OK;
-}
-
-/* Send the last changes and acknowledgements.  The members would lack them until the next start. */
-static void send_last_messages(struct daemon *d, struct folder *f)
-{
-	const uint64_t deadline_usec = clock_usec() + CLOSE_MS * UINT64_C(1000);
-
-	if (!host_settle(f->host, CLOSE_MS))
-		report(REPORT_INFO,
-		       "%s: some changes have not been sent yet; they will be after the next start",
-		       f->name);
-	(void)!host_step(f->host, &(struct event){.kind = EV_TICK});
-	outgoing_finish(f->host, deadline_usec);
-	(void)!loop_call(d->loop, do_nothing, NULL); /* The link writes when the loop wakes. */
-}
-
 void folders_close_all(struct daemon *d)
 {
 	struct folder *f;
@@ -375,9 +355,7 @@ void folders_close_all(struct daemon *d)
 	const uint64_t drained_usec = clock_usec() + HOSTDRAIN_USEC;
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
-		folders_end_mount(d, f);
-		hostdrain_finish(f->host, drained_usec);
-		send_last_messages(d, f);
+		folders_stop(d, f, drained_usec);
 		loop_put(d->loop, f);
 	}
 	while ((f = loop_at(d->loop, 0)))

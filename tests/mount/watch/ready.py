@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The verdict "ready" and "wait --ready" say whether a computer can be switched off."""
 
+import contextlib
 import os
 import re
 import signal
@@ -282,3 +283,19 @@ def a_metered_keeper_is_a_possible_cause(make):
     cabin.run(*WAIT_READY)
     desk.run(*WAIT_READY)
     assert "nothing blocks it" in desk.run("why", desk.path("video"))
+
+
+def a_stop_uploads_the_last_version_of_an_open_file(make):
+    laptop, nas = laptop_and_nas(make)
+    data = os.urandom(200_000)
+    write(laptop.path("image"), data)
+    laptop.run(*WAIT_READY)
+    file = os.open(laptop.path("image"), os.O_WRONLY)
+    os.write(file, data[:-1000:-1])
+    os.fsync(file)
+    pid = laptop.pid()
+    os.kill(pid, signal.SIGTERM)
+    eventually(lambda: laptop.ended(pid), what="the daemon's end")
+    assert read(nas.path("image")) == data[:-1000:-1] + data[999:]
+    with contextlib.suppress(OSError):  # The mount is dead.
+        os.close(file)

@@ -146,6 +146,21 @@ bool unsent_is_nothing(const struct unsent *u, struct node *n)
 	return p.changes_left && p.contents_left;
 }
 
+bool unsent_awaits_keeper(const struct unsent *u, struct node *n)
+{
+	const struct device_id *keeper;
+
+	if (unsent_is_nothing(u, n))
+		return false;
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));) {
+		const struct keepers_contact *contact = keepers_contact(n->keepers, keeper);
+
+		if (contact->state == KEEPERS_REACHABLE && contact->store < STORE_FULL)
+			return true;
+	}
+	return false;
+}
+
 /* ---- files ---- */
 
 /* An earlier confirmation is enough, unless the keeper has probably lost its store since. */

@@ -43,6 +43,8 @@ bool unsent_is_delivered(struct node *n, uint64_t inc, uint64_t seq);
 
 /* Return true if the vectors alone show that every write and change has left. */
 bool unsent_is_nothing(const struct unsent *u, struct node *n);
+/* Return true if they do not, and a reachable keeper is able to store more. */
+bool unsent_awaits_keeper(const struct unsent *u, struct node *n);
 
 enum unsent_upload {
 	UNSENT_NO_UPLOAD,
