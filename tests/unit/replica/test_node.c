@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_node.c - whole nodes: what is published when, and what a start makes of a journal */
+#include "codec/hlc.h"
 #include "fake_suite.h"
 #include "pair.h"
 #include "replica/content/content.h"
@@ -461,6 +462,32 @@ static void test_a_leftover_draft_counts_from_its_last_write(void **state)
 	}
 }
 
+/* A database gets its version some steps after the start, and needs the old timestamp then. */
+static void test_the_daemons_attributes_do_not_end_the_old_timestamps(void **)
+{
+	for (int by_daemon = 0; by_daemon < 2; by_daemon++) {
+		uint64_t op, at_start, afterwards;
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		pair_unlink(&p);
+		leave_draft(&p, pair_put(&p.a, "f", TEXT("1")), "draft");
+		pair_wait(&p, 60 * SECOND_USEC);
+		pair_start(&p.a);
+		outbox_clock(p.a.node->outbox, &op, &at_start);
+		struct event ev = {.kind = EV_XATTR,
+				   .by_daemon = by_daemon,
+				   .xattr = {.inode = INODE_ROOT,
+					     .key = TEXT("user.note"),
+					     .value = TEXT("1")}};
+
+		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+		outbox_clock(p.a.node->outbox, &op, &afterwards);
+		assert_int_equal(hlc_ms(afterwards) - hlc_ms(at_start) < 1000, by_daemon);
+		pair_fini(&p);
+	}
+}
+
 static void test_new_work_in_a_moved_store_is_the_newest(void **state)
 {
 	struct pair p;
@@ -916,6 +943,7 @@ int main(void)
 		cmocka_unit_test(test_replay_of_every_prefix),
 		cmocka_unit_test(test_incarnations),
 		cmocka_unit_test(test_a_leftover_draft_counts_from_its_last_write),
+		cmocka_unit_test(test_the_daemons_attributes_do_not_end_the_old_timestamps),
 		cmocka_unit_test(test_new_work_in_a_moved_store_is_the_newest),
 		cmocka_unit_test(test_held_records_of_an_ended_incarnation),
 		cmocka_unit_test(test_a_start_cuts_what_a_crash_left),

@@ -282,8 +282,12 @@ uint64_t node_start_incarnation(const struct node *n)
 	return log_current(n->log);
 }
 
-static bool is_change_by_user(enum event_kind kind)
+static bool is_change_by_user(const struct event *ev)
 {
+	const enum event_kind kind = ev->kind;
+
+	if (kind == EV_XATTR && ev->by_daemon) /* such as the release of a dead job's claim */
+		return false;
 	if (kind >= EV_MAKE && kind <= EV_RESTORE) /* the operations on the tree */
 		return true;
 	if (kind == EV_WRITE || kind == EV_COPY) /* New contents are stored. */
@@ -301,7 +305,7 @@ static void hold_back_stamps(struct node *n)
 
 static void begin_step(struct node *n, const struct event *ev)
 {
-	if (is_change_by_user(ev->kind))
+	if (is_change_by_user(ev))
 		n->start->old_stamps_until_usec = 0;
 	hold_back_stamps(n);
 }
