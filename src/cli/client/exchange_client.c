@@ -203,16 +203,29 @@ static bool is_unused(const char *id)
 	return !has_id(json_object_get(records, "guests"), id);
 }
 
-bool exchange_client_remove_unused(void)
+json_t *exchange_client_list(void)
 {
 	const struct paths *p = find_paths();
 	auto_dirlist list = dirlist_open(AT_FDCWD, p ? exchange_place_shares_directory(p) : "");
+	json_t *ids = json_array();
+
+	while (dirlist_next(&list))
+		if (exchange_place_is_id(list.name))
+			(void)json_array_append_new(ids, json_string(list.name));
+	return ids;
+}
+
+bool exchange_client_remove_unused(void)
+{
+	json_auto_t *ids = exchange_client_list();
 	bool has_removed = false;
 
-	while (dirlist_next(&list)) {
-		if (!exchange_place_is_id(list.name) || !is_unused(list.name))
+	for (size_t i = 0; i < json_array_size(ids); i++) {
+		const char *id = json_string_value(json_array_get(ids, i));
+
+		if (!is_unused(id))
 			continue;
-		exchange_client_remove(list.name);
+		exchange_client_remove(id);
 		has_removed = true;
 	}
 	return has_removed;

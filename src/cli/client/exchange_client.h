@@ -28,6 +28,9 @@ bool exchange_client_remove_unused(void);
 /* Return the state of a share, or NULL if this computer does not have it.  Prints nothing. */
 json_t *exchange_client_state(const char *id);
 
+/* Return a new array with the ids of this computer's shares. */
+json_t *exchange_client_list(void);
+
 /* Return the terms of a share, with the original's "folder_id", or NULL.  Prints nothing. */
 json_t *exchange_client_terms(const char *id);
 

@@ -7,10 +7,12 @@ import os
 import shutil
 import subprocess
 
+import barrier
 from devices import eventually
+from stepped import Stepped
 
 from . import advice, gateway, leaks, probes, safety, user
-from .model import GUEST, GUEST_FOLDER
+from .model import GUEST, GUEST_FOLDER, NOTICE
 from .steps import step
 
 REFUSED = 9
@@ -76,9 +78,21 @@ def go_offline(world, computer):
     computer.is_online = False
 
 
+def hear_of_removed_share(inviter):
+    """Let the news arrive while the inviter's hook acts on the record from its backup."""
+    hook = Stepped(inviter, "daemon", "hook", "guests")
+    hook.until(lambda: hook.ended or NOTICE.encode() in hook.request())
+    inviter.run("resume", "docs")
+    eventually(lambda: not inviter.status("docs")["guests"], what="the end of the share")
+    barrier.await_quiet()
+    hook.finish(None)
+
+
 @step(8, lambda world: [(c,) for c in world.users() if not c.is_online])
 def come_back(world, computer):
     if world.share and computer is world.share.inviter:  # The guest's folder may connect later.
+        if world.share.is_removed:
+            hear_of_removed_share(computer)
         computer.run("resume", "docs")
         probes.await_verdict(computer)
     computer.run("resume")

@@ -11,7 +11,7 @@ from devices import eventually, freeze, write
 from stepped import Stepped
 
 from . import changes, probes, user, work
-from .model import GUEST, GUEST_FOLDER, Share
+from .model import GUEST, GUEST_FOLDER, NOTICE, Share
 from .steps import step
 
 LAST_COPY = 13
@@ -149,6 +149,8 @@ def retire_guest(world, by, way):
 def judge_remains(world, computer):
     """Return what is wrong with the remains of a removed share on a computer, or None."""
     share, folder = world.share, computer.folders().get(GUEST_FOLDER)
+    if os.path.exists(os.path.join(computer.places["docs"], NOTICE)):
+        return "the notice about the guest remains"
     if not folder:
         if exchanges.pid_on(computer) or glob.glob(f"{computer.home}/data/exchanges/*"):
             return "its exchange remains"

@@ -22,7 +22,8 @@ PEOPLE = ("ann", "bob", "cat")
 GUEST = "dan"
 SHARED_DIRECTORY = "logo"  # in the folder docs
 GUEST_FOLDER = "logo-shared"
-PLAN = "plan"  # a file in that directory
+NOTICE = "SHARED-WITH-GUESTS.txt"  # in that directory
+PLAN = "plan"  # another file there
 MAX_MEMBERS = 5
 
 

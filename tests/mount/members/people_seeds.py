@@ -56,7 +56,10 @@ STORIES = {
         "label ann1 ann1 nothing",  # The last round lets any old version arrive.
     "a_backup_brings_back_a_retired_guests_folder":
         "add_nas ann1; invite_guest ann1; back_up ann1 current; retire_guest ann1 plainly; "
-        "restore_backup ann1",
+        "restore_backup ann1; come_back ann1; pair_own ann1 keep",
+    "a_backup_brings_back_a_retired_guests_notice":
+        "invite_by_name ann1 bob keep; invite_guest ann1; back_up ann1 current; "
+        "retire_guest ann1 plainly; restore_backup ann1",
     "a_recovery_without_the_inviter":
         "invite_by_name ann1 bob keep; print_paper ann1; invite_guest ann1; recover ann1 bob1",
     "the_last_keeper_of_a_guest_is_stolen":

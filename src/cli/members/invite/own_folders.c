@@ -19,6 +19,12 @@ static bool has_name(const json_t *names, const char *name)
 	return false;
 }
 
+/* A restored backup can bring back the folder of a guest whose work has all crossed. */
+static bool is_leftover(const json_t *folder)
+{
+	return field_flag(folder, "guest_drained");
+}
+
 json_t *own_folders_propose(const json_t *except)
 {
 	json_auto_t *status = peek_status();
@@ -31,6 +37,8 @@ json_t *own_folders_propose(const json_t *except)
 
 		if (strcmp(proposal, "not_admin") == 0 ||
 		    field_flag(json_object_get(folder, "bucket"), "read_only"))
+			continue;
+		if (is_leftover(folder))
 			continue;
 		if (has_name(except, field_text(folder, "name")) ||
 		    json_array_size(list) == OFFERS_MAX)
@@ -97,6 +105,8 @@ static bool is_missed(const json_t *folder, const json_t *peers, const char *id)
 	    json_object_get(folder, "guest_of"))
 		return false;
 	if (field_flag(json_object_get(folder, "bucket"), "read_only"))
+		return false;
+	if (is_leftover(folder))
 		return false;
 	for (size_t i = 0; i < json_array_size(peers); i++) {
 		const json_t *member = json_array_get(peers, i);

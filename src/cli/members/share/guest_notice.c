@@ -8,6 +8,7 @@
 #include "cli/members/share/guest_notice.h"
 #include "base/cleanup.h"
 #include "cli/client/client.h"
+#include "cli/client/exchange_client.h"
 #include "cli/client/peek.h"
 #include "cli/status/show_dates.h"
 #include "cli/status/show_guests.h"
@@ -165,4 +166,36 @@ void guest_notice_update(const json_t *share)
 
 	if (!update(path, text))
 		output_warn("cannot update %s, which tells the members about guests", path);
+}
+
+/* Return a new object with the place of a share's directory, as its record had it, or NULL. */
+static json_t *find_directory(const json_t *terms, const json_t *folder)
+{
+	json_auto_t *feed =
+		peek_daemon("tree_feed", json_pack("{s:s, s:s}", "name", field_text(folder, "name"),
+						   "directory", field_text(terms, "directory")));
+	json_t *place = json_incref(json_object_get(feed, "directory"));
+
+	if (!place) /* It was removed. */
+		return nullptr;
+	field_set_text(place, "folder", field_text(folder, "name"));
+	field_set_text(place, "folder_id", field_text(folder, "id"));
+	return place;
+}
+
+void guest_notice_update_former(const char *id)
+{
+	json_auto_t *terms = exchange_client_terms(id), *status = peek_status();
+	const json_t *folders = json_object_get(status, "folders");
+
+	for (size_t i = 0; terms && i < json_array_size(folders); i++) {
+		const json_t *folder = json_array_get(folders, i);
+
+		if (!field_is(folder, "id", field_text(terms, "folder_id")))
+			continue;
+		json_auto_t *place = find_directory(terms, folder);
+
+		if (place)
+			guest_notice_update(place);
+	}
 }

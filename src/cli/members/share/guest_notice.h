@@ -9,4 +9,8 @@
  * share itself may have been removed.  A failure is a warning. */
 void guest_notice_update(const json_t *share);
 
+/* Do the same for a share whose record is gone, but whose exchange this computer still has.  A
+ * restored computer may have written the notice again before it heard of the share's end. */
+void guest_notice_update_former(const char *id);
+
 #endif

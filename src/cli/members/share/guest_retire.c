@@ -420,6 +420,21 @@ enum exits guest_retire_run(const json_t *share, bool force)
 	return retire_elsewhere(share, force);
 }
 
+/* The lock lets an earlier hook finish, which may still act on a record that is gone. */
+static void remove_stale_notices(void)
+{
+	auto_lock lock = guest_terms_lock("terms");
+	json_auto_t *ids = exchange_client_list();
+
+	for (size_t i = 0; i < json_array_size(ids); i++) {
+		const char *id = json_string_value(json_array_get(ids, i));
+		json_auto_t *share = guest_terms_find(id);
+
+		if (!share)
+			guest_notice_update_former(id);
+	}
+}
+
 enum exits guest_retire_hook(const struct paths *p)
 {
 	json_auto_t *shares = show_guests_list(nullptr);
@@ -445,5 +460,7 @@ enum exits guest_retire_hook(const struct paths *p)
 		if (field_flag(share, "mine"))
 			(void)guest_folder_conclude(share);
 	}
+	if (shares)
+		remove_stale_notices();
 	return has_failed ? EXIT_FAILED : EXIT_DONE;
 }
