@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: MIT
 """One paper is the owner key of all of a person's folders: making, using and replacing it."""
 
+import json
 import os
 import re
 
 import pytest
 
+import control
 from devices import eventually, helper, read, write
 from papers import create, make_own, members, name_of, owners, paper_of, restoring, share
 from setting_up import recovery_words
+from stepped import Stepped
 from terminal import Terminal
 
 USAGE, PARTLY, REFUSED, NO_SUCH = 2, 3, 9, 10
@@ -247,3 +250,15 @@ def a_first_paper_reaches_own_computers_only(make):
     for folder in owners(lap):
         lap.run("leave", folder, "--force")
     assert not paper_of(lap) and not os.path.exists(lap.home + "/data/paper.json")
+
+
+def a_folder_that_gets_the_paper_meanwhile_is_no_error(make):
+    """The daemon gives a guest's or a team's folder the new key of its original."""
+    desk = make("desk")
+    create(desk, "docs")
+    command = Stepped(desk, "recovery", "--print", "--paper")
+    command.until(lambda: b'"method":"sheet"' in command.request())
+    request = json.loads(command.request()[:-1])
+    assert "error" not in control.call(desk.home, "sheet", request["parameters"])
+    said = command.finish()
+    assert "exists" not in said and owners(desk) == {"docs": name_of(said)}

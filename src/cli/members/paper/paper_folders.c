@@ -96,6 +96,20 @@ enum exits paper_folders_remember(struct paper_grant *grant)
 	return x;
 }
 
+static bool is_admin(const char *name, const struct key_text *key)
+{
+	json_auto_t *peers = peek_daemon("peers", nullptr);
+	const json_t *members = json_object_get(peers, "peers");
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (field_is(member, "folder", name) && field_is(member, "device", key->id))
+			return field_is(member, "role", "admin");
+	}
+	return false;
+}
+
 enum exits paper_folders_admit(const struct paper_grant *grant, const json_t *folder)
 {
 	const char *name = field_text(folder, "name");
@@ -103,8 +117,13 @@ enum exits paper_folders_admit(const struct paper_grant *grant, const json_t *fo
 
 	if (!grant->is_new && field_flag(folder, "has_paper"))
 		return EXIT_DONE;
-	if (!client_once(false, "sheet", json_pack("{s:s, s:s}", "name", name, "key", key.id),
-			 NULL))
+	json_auto_t *request = json_pack("{s:s, s:s}", "name", name, "key", key.id);
+	json_auto_t *answer = peek_daemon("sheet", json_incref(request));
+
+	/* The daemon may have been faster: it passes a new owner key on to a guest's folder. */
+	if (answer || is_admin(name, &key))
+		return EXIT_DONE;
+	if (!client_once(false, "sheet", json_incref(request), NULL)) /* This prints the cause. */
 		return EXIT_DONE;
 	return client_fail(EXIT_PARTLY, "the recovery paper %s cannot recover \"%s\"", key.name,
 			   name);
