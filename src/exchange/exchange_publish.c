@@ -110,9 +110,9 @@ static void put_stuck(json_t *report, const struct exchange_queue *q, enum excha
 /* Return true if the guest may take a held-back path for delivered work. */
 static bool may_be_work(struct bytes path, enum exchange_privacy why)
 {
-	constexpr unsigned made_by_tools = TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK |
-					   TOOLFILE_BACKUP | TOOLFILE_CACHE_DIR |
-					   TOOLFILE_OUTPUT_FILE | TOOLFILE_CLUTTER;
+	constexpr unsigned made_by_tools =
+		TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK | TOOLFILE_BACKUP | TOOLFILE_CACHE_DIR |
+		TOOLFILE_OUTPUT_FILE | TOOLFILE_CLUTTER | TOOLFILE_LISTING;
 	const struct bytes name = exchange_tree_name(path);
 
 	if (why == EXCHANGE_IS_TRASH || why == EXCHANGE_IS_REPOSITORY ||

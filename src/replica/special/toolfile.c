@@ -22,7 +22,7 @@ static const struct toolfile table[] = {
 	{".#*", TOOLFILE_SCRATCH, LOCK_BYTES_MAX}, /* Emacs's lock */
 	{"#*#", TOOLFILE_SCRATCH, ANY_SIZE}, /* Emacs's auto-save file */
 	{NAME_UNNAMED_PREFIX "*", TOOLFILE_SCRATCH, ANY_SIZE}, /* peerfs, for O_TMPFILE */
-	{".peerfs-sides", TOOLFILE_SCRATCH, ANY_SIZE}, /* peerfs resolve --whole */
+	{".peerfs-sides", TOOLFILE_LISTING, ANY_SIZE}, /* peerfs resolve --whole */
 	{".~lock.*#", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* LibreOffice */
 	{"~$*", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* Microsoft Office */
 	{".*.un~", TOOLFILE_BACKUP, ANY_SIZE}, /* vim's undo file */

@@ -38,6 +38,9 @@ enum toolfile_kind {
 	TOOLFILE_LMDB_LOCK = 1 << 13,
 	/* A file manager makes it again when needed, so it is no reason to keep a directory. */
 	TOOLFILE_CLUTTER = 1 << 14,
+	/* peerfs writes it and removes it at once, so lists of the history leave it out.  If it
+	 * stays, edits to it are protected like those to any other file. */
+	TOOLFILE_LISTING = 1 << 15,
 };
 
 /* The lock of LevelDB and RocksDB covers its whole directory, if the marker is there too. */

@@ -35,6 +35,7 @@ static const struct {
 	{"49130", 0, ""},
 	{"#a#", TOOLFILE_SCRATCH, "a"},
 	{"#", 0, ""},
+	{".peerfs-sides", TOOLFILE_LISTING, ""},
 	{".~lock.a.odt#", TOOLFILE_OFFICE_LOCK, "a.odt"},
 	{".~lock.a.odt", 0, ""},
 	{"~$a.docx", TOOLFILE_OFFICE_LOCK, "a.docx"},

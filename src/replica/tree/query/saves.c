@@ -204,7 +204,8 @@ static bool is_merge_result(struct bytes name)
 
 bool saves_is_auxiliary(struct view *v, struct bytes name, struct inode_id inode)
 {
-	const struct toolfile *known = toolfile_find(name, TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK);
+	const struct toolfile *known =
+		toolfile_find(name, TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK | TOOLFILE_LISTING);
 	auto_past last = {0};
 
 	if (!known)
