@@ -85,6 +85,7 @@ struct bucket_mover {
 	struct sweep sweep;
 	bool is_sweeping;
 	uint64_t sweep_usec; /* no pass begins before this time, unless it is requested */
+	uint64_t count_number; /* the request that counts the live bytes of added packs, or 0 */
 	uint64_t sweep_number; /* the request that the pass serves */
 	uint64_t erase_number; /* the same for an erasure */
 	uint32_t sample_after, sample_part; /* sample_after is UINT32_MAX if none is being read */
@@ -748,7 +749,7 @@ static enum err add_packs(struct bucket_mover *m)
 	inventory_fini(&found);
 	if (e)
 		return e;
-	(void)reclaim_request(m->c.reclaim); /* it counts the live bytes of the new packs */
+	m->count_number = reclaim_request(m->c.reclaim);
 	(void)pthread_mutex_lock(&m->mode_lock); /* set_mode() reads is_incomplete */
 	lock(m);
 	note_skipped(m);
@@ -876,6 +877,14 @@ static enum err upload(struct bucket_mover *m)
 	return is_flush_due(m) ? flush(m) : ERR_OK;
 }
 
+/* A count during a take-over misses blocks, so full objects look sparse until the next one ends. */
+static bool awaits_count(struct bucket_mover *m)
+{
+	if (m->count_number && reclaim_wait(m->c.reclaim, m->count_number, 0) != ERR_TIMEDOUT)
+		m->count_number = 0;
+	return m->count_number > 0;
+}
+
 /* Uploads go on even if an object cannot be verified. */
 static enum err work(struct bucket_mover *m)
 {
@@ -902,6 +911,8 @@ static enum err work(struct bucket_mover *m)
 		return e ? e : verifying;
 	if (bucket_log_skipped(m->c.log) && !m->status.is_incomplete)
 		return take_over_again(m); /* I7 */
+	if (awaits_count(m))
+		return ERR_AGAIN;
 	e = m->status.is_incomplete ? decline_sweep(m) : sweep_some(m);
 	return e ? e : verify_sample(m);
 }
