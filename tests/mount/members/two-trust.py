@@ -362,12 +362,8 @@ def the_admin_is_lost(make):
 
 # ---- keys ----
 
-def threat_19_keys(make):
-    """They are for the owner alone, in no argument or variable, and not swapped out or dumped."""
-    a, b = pair(make)
-    write(b.path("file"), os.urandom(100_000))
-    same(a, b)
-    seed, process = read(os.path.join(b.home, "data", "device.key")), f"/proc/{b.pid()}/"
+def check_keys(b, pid):
+    seed, process = read(os.path.join(b.home, "data", "device.key")), f"/proc/{pid}/"
     for folder, _, names in os.walk(b.home):
         for path in [folder] + [os.path.join(folder, name) for name in names]:
             assert not os.lstat(path).st_mode & 0o077, path
@@ -387,6 +383,19 @@ def threat_19_keys(make):
                 assert not copies or "lo" in words, f"the key stands at {span[0]:x}, which is not locked"
                 found += copies
     assert found
+
+
+def threat_19_keys(make):
+    """They are for the owner alone, in no argument or variable, and not swapped out or dumped."""
+    a, b = pair(make)
+    write(b.path("file"), os.urandom(100_000))
+    same(a, b)
+    pid = b.pid()
+    freeze(pid)  # Its files and mappings must not change while they are read.
+    try:
+        check_keys(b, pid)
+    finally:
+        os.kill(pid, signal.SIGCONT)
 
 
 @pytest.mark.slow(8)
